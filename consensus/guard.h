@@ -96,6 +96,11 @@
  *    last_index, where last_index is that of the acknowledgement). If the successor lacks later
  *    entries, it ignores the message, and nothing is committed until the attempt is given up.
  *    Therefore the message is sent only when the successor has all entries.
+ * 23. A follower's rejection may arrive after its later acknowledgement. A leader that probes then
+ *    goes back to entries that are acknowledged (progress.c, progressMaybeDecrement only asserts
+ *    that it does not). Its count of entries in flight wraps around, and it sends that follower
+ *    nothing but heartbeats for the rest of its term. Therefore a rejection never says that the
+ *    follower has less than it has acknowledged.
  *
  * Loop thread only. */
 #ifndef HOLDFAST_CONSENSUS_GUARD_H

@@ -240,13 +240,30 @@ static void keep_early(struct guard *g, const struct raft_message *snapshot)
     g->early = delayed_new(snapshot);
 }
 
+/* Correct a rejection that an acknowledgement of the same follower has overtaken: see guard.h,
+ * 23. */
+static void correct_late_rejection(struct raft *r, struct raft_message *message)
+{
+    struct raft_append_entries_result *result = &message->append_entries_result;
+    raft_index has;
+
+    if (result->rejected == 0 || raft_match_index(r, message->server_id, &has) != 0 ||
+        result->last_log_index >= has)
+        return;
+    result->last_log_index = has;
+    if (result->rejected <= has)
+        result->rejected = 0; /* Now it repeats the acknowledgement, which changes nothing. */
+}
+
 /* Give raft a follower's acknowledgement. If a majority then has more entries than one turn of the
  * loop applies, raft is given a part of it now, and all of it again in the next turn. */
 static void recv_result(struct guard *g, struct raft_io *io, struct raft_message *message)
 {
     raft_index commit = raft_commit_index(io->data);
-    struct raft_message part = *message;
+    struct raft_message part;
 
+    correct_late_rejection(io->data, message);
+    part = *message;
     if (guard_limit_result(g, &part.append_entries_result)) {
         g->recv(io, &part);
         if (raft_commit_index(io->data) > commit) {

@@ -6,7 +6,8 @@
 
 #include "base/clock.h"
 #include "base/error.h"
-#include "consensus/consensus.h"
+#include "consensus/consensus_private.h"
+#include "consensus/guard_private.h"
 #include "tests/consensus/world.h"
 
 TestSuite(cluster, .timeout = 120);
@@ -104,6 +105,48 @@ Test(cluster, a_host_name_will_do)
 Test(cluster, so_will_ipv6)
 {
     run_over("[::1]");
+}
+
+static raft_index acknowledged(struct node *leader, const struct node *follower)
+{
+    raft_index has = 0;
+
+    raft_match_index(&leader->consensus->raft, follower->consensus->id, &has);
+    return has;
+}
+
+static void reject(struct node *leader, const struct node *follower, raft_index index,
+                   raft_index last)
+{
+    struct raft *r = &leader->consensus->raft;
+    struct raft_message m = {.type = RAFT_APPEND_ENTRIES_RESULT,
+                             .server_id = follower->consensus->id,
+                             .server_address = "",
+                             .append_entries_result = {.term = raft_current_term(r),
+                                                       .rejected = index,
+                                                       .last_log_index = last}};
+
+    guard_recv(r->io, &m);
+}
+
+Test(cluster, a_follower_gets_entries_after_its_rejections_came_late)
+{
+    struct ask ask = {0};
+    struct world w;
+
+    world_setup(&w, 3, "127.0.0.1");
+    open_all(&w);
+    commit(&w, "one");
+    commit(&w, "two");
+    commit(&w, "three");
+    struct node *leader = world_elect(&w), *follower = other_than(&w, leader);
+    RUN_UNTIL(&w, acknowledged(leader, follower) >= 4 || !consensus_is_leader(leader->consensus));
+    raft_index has = acknowledged(leader, follower);
+    reject(leader, follower, has + 1, has - 2); /* The leader begins to probe. */
+    node_propose(leader, "four", &ask);
+    /* In every turn, since an acknowledgement that is still on its way would undo the harm. */
+    RUN_UNTIL(&w, (reject(leader, follower, has, has - 2), ask.finished > 0 && all_equal(&w)));
+    world_teardown(&w);
 }
 
 Test(cluster, a_follower_proposes_nothing)
