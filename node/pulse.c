@@ -132,6 +132,20 @@ static void renew(struct pulse *p, uint64_t now)
         send_renewal(p, &r, leader);
 }
 
+static void on_timer(uv_timer_t *timer);
+
+/* Set the timer to the pace that this node's leases need. A daemon may resume an incarnation whose
+ * whole lease is shorter than pulse_ms in its file, so the timer must not run out first. */
+static void keep_pace(struct pulse *p)
+{
+    unsigned ms = lease_length_pulse_ms(p);
+
+    if (ms == p->period_ms || p->closing)
+        return;
+    p->period_ms = ms;
+    uv_timer_start(&p->timer, on_timer, ms, ms);
+}
+
 /* --------------------------------------------------------------------- joining */
 
 /* Return whether `refusal` is another reason than the last one. Attempts to join follow one
@@ -196,6 +210,7 @@ static void become(struct pulse *p, uint64_t incarnation, bool resumed)
     if (!resumed)
         return;
     renew(p, clock_boot_ms()); /* The rest of the old lease is running out. */
+    keep_pace(p);
     say_resumed(p);
 }
 
@@ -398,8 +413,6 @@ bool pulse_sent_time(const struct pulse *p, uint64_t seq, uint64_t *ret_ms)
     return false;
 }
 
-static void on_timer(uv_timer_t *timer);
-
 /* Fall into step with the leader: send the next renewal shortly before its next pulse, so that it
  * waits there for a moment and not for up to a whole pulse. Do not do so if that would delay the
  * renewal: many extra pulses would then delay it for ever. */
@@ -564,10 +577,7 @@ static void on_timer(uv_timer_t *timer)
     uint64_t now = clock_boot_ms();
 
     measure(p);
-    if (lease_length_pulse_ms(p) != p->period_ms) {
-        p->period_ms = lease_length_pulse_ms(p);
-        uv_timer_start(timer, on_timer, p->period_ms, p->period_ms);
-    }
+    keep_pace(p);
     renew(p, now);
     if (consensus_is_leader(p->consensus)) {
         lead_tick(p, now);

@@ -117,6 +117,22 @@ def test_a_life_keeps_its_length_and_the_next_one_has_that_of_the_file():
         c.assert_equal_copies()
 
 
+def test_a_life_is_renewed_in_time_though_its_new_file_has_pulses_longer_than_its_lease(tmp_path):
+    path = tmp_path / "stamps"
+    with Cluster(1, lease_ms=SHORT_MS) as c:
+        client = Client(c)
+        start_stamping(client, "n1", path)
+        client.close()
+        set_lease(c, "n1", f"{15 * SHORT_MS}\npulse_ms = {2 * SHORT_MS}")
+        os.kill(int((c.dir / "n1" / "supervisor.pid").read_text()), signal.SIGKILL)
+        c.kill_daemon("n1")
+        c.script("start", "n1")
+        wait_for(lambda: "comes into force with the next life" in log(c, "n1"))
+        lease_end_ns = stamps(path)[-1][0] + SHORT_MS * 1_200_000
+        wait_for(lambda: stamps(path)[-1][0] > lease_end_ns)
+        assert len({pid for _, _, pid in stamps(path)}) == 1, "the service was started anew"
+
+
 def test_a_lease_that_the_elections_of_others_may_outlast_is_told_of():
     with Cluster(3, lease_ms=LONG_MS) as c:
         c.script("stop", "n1")
