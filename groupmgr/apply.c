@@ -3,6 +3,7 @@
 #include "groupmgr/commands/handlers.h"
 #include "groupmgr/rules/auto_start.h"
 #include "groupmgr/rules/clock.h"
+#include "groupmgr/rules/cold_start.h"
 #include "groupmgr/rules/dependency_order.h"
 #include "groupmgr/rules/drain.h"
 #include "groupmgr/rules/failback.h"

@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "groupmgr/rules/cold_start.h"
 #include "groupmgr/rules/dependency_order.h"
 #include "groupmgr/rules/drain.h"
 #include "groupmgr/rules/fencing.h"
@@ -66,7 +67,7 @@ static const char *nodes_fault(const struct cluster *c)
         MUST(n->node.incarnation > 0 && n->node.incarnation <= c->index);
         MUST(!n->node.leaving || node_is_up(n));
         MUST((n->node.log == LOG_CURRENT && !n->node.disk_low) || node_is_up(n));
-        up += node_is_up(n) && !n->node.witness;
+        up += node_is_up(n) && !n->node.witness && !host_is_presumed_down(c, n);
         MUST(!n->node.witness || (n->group_count == 0 && n->node.quarantined_until_ms == 0));
         if (fault == NULL)
             fault = duty_fault(c, n);
@@ -81,7 +82,7 @@ static const char *nodes_fault(const struct cluster *c)
     /* Snapshots do not hold these marks: a node that starts from a snapshot would miss the work
      * that they ask for. */
     MUST(c->touched == NULL && !c->room_freed && !c->queue_woken);
-    MUST(c->forming_until_ms == 0 || (up > 0 && up < hosts_count(c)));
+    MUST(c->forming_until_ms == 0 || (hosts_up(c) > 0 && up < hosts_count(c)));
     return fault;
 }
 

@@ -126,6 +126,8 @@ static bool cluster_read_all(struct cluster *c, const struct value *v)
     c->turned_ms = read_uint(&r, "turned_ms", UINT64_MAX - c->now_ms);
     c->level = read_number(&r, "level", LEVEL_MIN);
     timer_set(c, &c->forming, read_uint(&r, "forming_until_ms", UINT64_MAX));
+    c->leased_ms = read_uint(&r, "leased_ms", c->now_ms);
+    c->cold_start_index = read_uint(&r, "cold_start_index", c->index);
     c->epoch = read_number(&r, "epoch", 1);
     commons_read(OBJECT_CLUSTER, &c->settings, &r);
     c->events.total = read_uint(&r, "events_total", UINT64_MAX);

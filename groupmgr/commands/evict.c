@@ -5,6 +5,7 @@
 
 #include "groupmgr/commands/handlers.h"
 #include "groupmgr/commands/replace.h"
+#include "groupmgr/rules/cold_start.h"
 #include "groupmgr/rules/dependency_order.h"
 #include "groupmgr/rules/drain.h"
 #include "groupmgr/rules/failback.h"

@@ -5,7 +5,7 @@
 
 #include "groupmgr/commands/former_life.h"
 #include "groupmgr/commands/handlers.h"
-#include "groupmgr/rules/auto_start.h"
+#include "groupmgr/rules/cold_start.h"
 #include "groupmgr/rules/fencing.h"
 #include "groupmgr/rules/hosting.h"
 #include "groupmgr/rules/log_lag.h"
@@ -93,25 +93,11 @@ static void node_begin(struct cluster *c, struct node_record *n, const struct co
     node_enter(c, n, n->node.paused ? NODE_PAUSED : NODE_UP, CAUSE_NODE_UP);
 }
 
-/* Return whether the node that comes up is the first host after all hosts were down. Its own former
- * life does not count, although the state may still call it Up: if no majority was left, nobody
- * could declare the node down. */
-static bool begins_cold_start(const struct cluster *c, const struct command *cmd)
-{
-    const struct node_record *former = find_node(c, cmd->node_up.node);
-    unsigned up = hosts_up(c);
-
-    if ((cmd->node_up.flags & NODE_UP_WITNESS) != 0)
-        return false;
-    if (c->level >= COLD_RESTART_LEVEL && former != NULL && node_is_up(former))
-        up -= !former->node.witness;
-    return up == 0;
-}
-
 uint32_t apply_node_up(struct cluster *c, const struct command *cmd, struct reply *reply)
 {
     uint32_t code = node_up_check(c, cmd, reply);
-    bool cold_start = begins_cold_start(c, cmd);
+    bool cold_start =
+        (cmd->node_up.flags & NODE_UP_WITNESS) == 0 && cold_start_is_due(c, cmd->node_up.node);
     struct node_record *n;
 
     if (code != 0)
@@ -122,7 +108,7 @@ uint32_t apply_node_up(struct cluster *c, const struct command *cmd, struct repl
     node_id_note(c, cmd->node_up.node);
     if (node_is_up(n)) {
         node_leave(c, n, CAUSE_NODE_RESTARTED);
-        node_for_groups(c, n, group_lose_lives, CAUSE_NODE_RESTARTED);
+        node_for_groups(c, n, group_outlive_owner, CAUSE_NODE_RESTARTED);
     }
     node_begin(c, n, cmd);
     level_note(n, &cmd->node_up.levels);
@@ -130,7 +116,8 @@ uint32_t apply_node_up(struct cluster *c, const struct command *cmd, struct repl
     lapse_tell(c, n, cmd);
 
     if (cold_start)
-        starts_hold(c);
+        cold_start_begin(c);
+    cold_start_note_lease(c, n);
     if (node_can_host(n))
         groups_restore(c, n);
     else
@@ -204,8 +191,10 @@ uint32_t apply_pulse(struct cluster *c, const struct command *cmd, struct reply 
         /* Do not renew the lease of a node that is being fenced: see fencing.h. */
         if (node_is_being_fenced(n))
             continue;
-        if (log_lag_note(c, n, cluster_level(c) >= RENEWAL_FLAGS_LEVEL ? renewal->flags : 0))
-            n->node.renewed_seq = renewal->seq;
+        if (!log_lag_note(c, n, cluster_level(c) >= RENEWAL_FLAGS_LEVEL ? renewal->flags : 0))
+            continue;
+        n->node.renewed_seq = renewal->seq;
+        cold_start_note_lease(c, n);
     }
     return 0;
 }

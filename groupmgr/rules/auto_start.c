@@ -9,7 +9,6 @@
 #include "groupmgr/state/affinity.h"
 #include "groupmgr/state/capacity.h"
 #include "groupmgr/state/decision.h"
-#include "groupmgr/state/digest.h"
 #include "groupmgr/state/level.h"
 #include "groupmgr/state/predicates.h"
 #include "groupmgr/state/transition.h"
@@ -68,28 +67,6 @@ static void start_now(struct cluster *c, struct group_record *g, enum operation_
     if (kind == OPERATION_FAILOVER)
         operation_target(c, g, g->owner);
     plan_start_wanted(c, g, cause);
-}
-
-/* Mark the groups that a cold start must not start. They stay offline, whichever nodes come and go,
- * until a client starts them. */
-void starts_hold(struct cluster *c)
-{
-    struct group_record *g;
-
-    DL_FOREACH(c->groups, g)
-    {
-        enum cause held = CAUSE_NONE;
-
-        assert(!group_runs(g));
-        if (group_is_incomplete(g) && c->settings.ignore_persistent_state == 1)
-            held = CAUSE_IGNORE_PERSISTENT_STATE;
-        else if (group_is_incomplete(g) && g->group.cold_start == 1)
-            held = CAUSE_COLD_START_SETTING;
-        if (held == g->group.held)
-            continue;
-        g->group.held = held;
-        digest_touch(c, &g->tracked);
-    }
 }
 
 /* Get why the cluster must not start the group; CAUSE_NONE: it may. */

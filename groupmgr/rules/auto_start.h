@@ -1,5 +1,5 @@
 /* Starts groups by the cluster's own decision, after their owner died, came back, or was resumed.
- * Only this file applies the properties for such starts (ColdStartSetting, GroupStartDelay,
+ * Only this file applies the limits of such starts (the hold of a cold start, GroupStartDelay,
  * Priority 0): a start that a client asks for ignores them. */
 #ifndef HOLDFAST_GROUPMGR_RULES_AUTO_START_H
 #define HOLDFAST_GROUPMGR_RULES_AUTO_START_H
@@ -14,9 +14,6 @@ void group_start(struct cluster *c, struct group_record *g, enum operation_kind 
  * has its room there already. False if there is none: `g` waits in the queue and starts when its
  * turn comes. */
 bool start_admit(struct cluster *c, struct group_record *g, enum cause cause);
-/* Mark the groups that must stay offline in a cold start. Call this when the first node is up after
- * all were down. */
-void starts_hold(struct cluster *c);
 /* True if the cluster would start what is wanted of the group. */
 bool group_is_to_start(const struct group_record *g);
 void start_due(struct cluster *c, struct group_record *g);

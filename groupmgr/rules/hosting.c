@@ -2,6 +2,7 @@
 
 #include <stdlib.h>
 
+#include "groupmgr/rules/cold_start.h"
 #include "groupmgr/rules/drain.h"
 #include "groupmgr/rules/failback.h"
 #include "groupmgr/rules/failure.h"
@@ -11,44 +12,6 @@
 #include "groupmgr/state/predicates.h"
 #include "groupmgr/state/transition.h"
 #include "groupmgr/state/waiting.h"
-
-/* Return whether `n` may be about to come up and run its groups. A vacant node has lost its data
- * folder, so it must join first (replace.h). */
-static bool host_is_awaited(const struct cluster *c, const struct node_record *n)
-{
-    return !n->node.witness && !node_is_up(n) && !node_is_vacant(c, n);
-}
-
-static unsigned hosts_awaited(const struct cluster *c)
-{
-    unsigned awaited = 0;
-
-    for (unsigned i = 0; i < c->node_count; i++)
-        awaited += host_is_awaited(c, c->nodes[i]);
-    return awaited;
-}
-
-/* Begin or end the wait of a cold start. After a stop of all nodes the first one back must not
- * take all groups: the other nodes are likely to come up soon, each with its own groups. */
-void forming_update(struct cluster *c, bool cold_start)
-{
-    uint64_t wait_ms = (uint64_t)c->settings.group_wait_delay_s * 1000;
-
-    if (cold_start && wait_ms > 0)
-        timer_set_in(c, &c->forming, wait_ms);
-    if (hosts_awaited(c) == 0 || hosts_up(c) == 0)
-        timer_set(c, &c->forming, 0);
-}
-
-uint64_t cluster_forming_until_ms(const struct cluster *c)
-{
-    return c->forming_until_ms;
-}
-
-void forming_due(struct cluster *c)
-{
-    rescue_stranded(c);
-}
 
 void node_for_groups(struct cluster *c, struct node_record *n,
                      void (*act)(struct cluster *, struct group_record *, enum cause),

@@ -15,11 +15,6 @@ void node_for_groups(struct cluster *c, struct node_record *n,
  * `n` no longer come back by themselves, unless `n` is paused: then they come back when it is
  * resumed. */
 void node_stops_hosting(struct cluster *c, struct node_record *n);
-/* End the wait of a cold start: place the groups without a live owner. */
-void forming_due(struct cluster *c);
-/* Begin the wait of a cold start, or end it if no other node is awaited. Call this when a node
- * came, went or was evicted. */
-void forming_update(struct cluster *c, bool cold_start);
 /* Go on with what waited for a node, if `n` can host groups now. `cause` says what has changed
  * about `n`. */
 void node_hosts(struct cluster *c, struct node_record *n, enum cause cause);

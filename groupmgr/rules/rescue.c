@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "groupmgr/rules/auto_start.h"
+#include "groupmgr/rules/cold_start.h"
 #include "groupmgr/rules/dependency_order.h"
 #include "groupmgr/rules/placement.h"
 #include "groupmgr/rules/preempt.h"
@@ -35,6 +36,13 @@ void group_lose_lives(struct cluster *c, struct group_record *g, enum cause caus
     assert(g->share.at == NULL); /* The group runs nowhere, and takes no room. */
 }
 
+void group_outlive_owner(struct cluster *c, struct group_record *g, enum cause cause)
+{
+    group_lose_lives(c, g, cause);
+    if (host_is_presumed_down(c, g->owner))
+        cold_start_hold(c, g);
+}
+
 /* -------------------------------------------------------------- isolation */
 
 static uint64_t resiliency_ms(const struct cluster *c, const struct group *g)
@@ -60,15 +68,15 @@ static void group_lose_owner(struct cluster *c, struct group_record *g, enum cau
     uint64_t wait_ms = resiliency_ms(c, &g->group);
 
     if (cause == CAUSE_NODE_LEASE_EXPIRED)
-        ending_begin(c, g); /* Before group_lose_lives(), which marks all as Offline. */
-    group_lose_lives(c, g, cause);
+        ending_begin(c, g); /* Before its resources are marked as Offline. */
+    group_outlive_owner(c, g, cause);
     /* Wait for the owner only if it went silent: then it may be back in a moment. */
     if (cause == CAUSE_NODE_LEASE_EXPIRED && wait_ms > 0) {
         group_wait(c, g, wait_ms, turn_ms);
         group_note(c, g, CAUSE_ISOLATED, NULL);
     } else if (turn_ms > 0) {
         group_wait(c, g, 0, turn_ms);
-    } else {
+    } else if (c->forming_until_ms == 0 || !host_is_presumed_down(c, g->owner)) {
         group_rescue(c, g, cause);
     }
 }

@@ -7,6 +7,9 @@
 /* Mark as Offline all that the group ran on its owner, whose incarnation is over, and drop the
  * group's operation. */
 void group_lose_lives(struct cluster *c, struct group_record *g, enum cause cause);
+/* Call group_lose_lives() for a group whose owner's life ends with this command. If the owner was
+ * presumed down (cold_start.h), the cold start may hold the group back. */
+void group_outlive_owner(struct cluster *c, struct group_record *g, enum cause cause);
 /* Let other nodes take the groups of `n`, which is lost: at once, or after
  * their ResiliencyPeriod. */
 void groups_lose_owner(struct cluster *c, struct node_record *n, enum cause cause);

@@ -249,5 +249,6 @@ uint64_t cluster_digest(struct cluster *c)
     d = mix(d + c->events.sum);
     d = mix(d + c->events.total);
     d = mix(d + c->index);
-    return mix(d + c->now_ms + mix(c->turned_ms)); /* mix(0) is 0, as above. */
+    d += mix(c->leased_ms + mix(c->cold_start_index)); /* mix(0) is 0, as above. */
+    return mix(d + c->now_ms + mix(c->turned_ms));
 }

@@ -51,8 +51,8 @@ enum { ENDING_SHOWN_LEVEL = 3 };
  * for a provider starts while its node is down, no group returns to a node that has become a
  * witness, and the cluster starts nothing on a node that is no possible owner of it any more. */
 enum { ABLE_NODES_LEVEL = 3 };
-/* From this level on, a cold start begins also when the only host that was up comes up anew. */
-enum { COLD_RESTART_LEVEL = 3 };
+/* From this level on, a cold start begins also if the hosts were never declared down. */
+enum { POWER_CUT_LEVEL = 3 };
 /* From this level on, a Failed group that found no other node looks again whenever one may have
  * become able to take it. Before, it waits for its retry. */
 enum { LOOK_AGAIN_LEVEL = 3 };

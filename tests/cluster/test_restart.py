@@ -5,6 +5,7 @@ import os
 import shutil
 import signal
 import subprocess
+import time
 
 from harness import BIN, IO_PENDING, Client, Cluster, wait_for
 from test_membership import voters_of
@@ -28,6 +29,29 @@ def make(client, name, online):
 
 def all_up(cluster):
     return lambda: all(n["state"] == "Up" for n in cluster.json("n1", "node", "list"))
+
+
+def test_a_power_cut_of_all_nodes_is_a_cold_start():
+    with Cluster() as c:
+        client = Client(c)
+        for name, node, setting in (("a", "n1", 1), ("b", "n2", 1), ("c", "n3", 0)):
+            make(client, name, online=False)
+            client.change("group.set", name=name, properties={"ColdStartSetting": setting})
+            c.cli("n1", "group", "online", name, "--node", node, "--wait")
+        client.close()
+        c.cli("n1", "cluster", "set", "ClusterGroupWaitDelay=600")
+        lease_ms = c.json("n1", "node", "show", "n1")["lease_ms"]
+        c.script("kill")
+        time.sleep(lease_ms / 1000)  # The outage.
+        c.script("start", "n1", "--no-wait")
+        c.script("start", "n2")
+        wait_for(lambda: c.json("n2", "node", "show", "n3")["state"] == "Down")
+        assert {state for state, _ in shape(c, "n2").values()} == {"Offline"}
+        c.script("start", "n3")
+        assert client.wait_group("c", "Online")["owner"] == "n3"
+        assert [client.group(name)["state"] for name in "ab"] == ["Offline", "Offline"]
+        client.close()
+        c.assert_equal_copies()
 
 
 def test_restart_of_all_nodes_in_good_order_and_by_power_cut():
