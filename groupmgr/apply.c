@@ -134,6 +134,8 @@ static void settle_touched(struct cluster *c)
         c->touched = g->next_touched;
         if (c->touched == NULL)
             c->touched_last = NULL;
+        else if (c->touched->next_touched != NULL)
+            group_prefetch(c->touched, c->touched->next_touched);
         g->touched = false;
         group_settle(c, g);
     }

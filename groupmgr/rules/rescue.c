@@ -104,24 +104,6 @@ static uint64_t placing_delay_ms(const struct cluster *c, struct group_record *c
     return turn_ms > last_ms ? turn_ms : last_ms;
 }
 
-/* Prefetch the memory of the next groups while this one is handled. With thousands of groups, most
- * of the work is waiting for memory. */
-static void group_fetch(struct group_record *const groups[], unsigned i, unsigned count)
-{
-    enum { LINE_BYTES = 64 };
-
-    if (i + 2 < count)
-        __builtin_prefetch(groups[i + 2]->group.resources);
-    if (i + 1 >= count)
-        return;
-    for (unsigned r = 0; r < groups[i + 1]->group.resource_count; r++) {
-        const char *record = (const char *)resource_record(groups[i + 1]->group.resources[r]);
-
-        for (size_t at = 0; at < sizeof(struct resource_record); at += LINE_BYTES)
-            __builtin_prefetch(record + at);
-    }
-}
-
 void groups_lose_owner(struct cluster *c, struct node_record *n, enum cause cause)
 {
     unsigned count;
@@ -129,7 +111,8 @@ void groups_lose_owner(struct cluster *c, struct node_record *n, enum cause caus
     uint64_t turn_ms = 0;
 
     for (unsigned i = 0; i < count; i++) {
-        group_fetch(groups, i, count);
+        if (i + 2 < count)
+            group_prefetch(groups[i + 1], groups[i + 2]);
         turn_ms = placing_delay_ms(c, groups, i, turn_ms);
         group_lose_owner(c, groups[i], cause, turn_ms);
     }

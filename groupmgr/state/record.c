@@ -120,6 +120,23 @@ void groups_sort_by_priority(struct group_record **groups, unsigned count)
         qsort(groups, count, sizeof *groups, group_compare);
 }
 
+static void prefetch(const void *memory, size_t size)
+{
+    enum { LINE_BYTES = 64 };
+
+    for (size_t at = 0; at < size; at += LINE_BYTES)
+        __builtin_prefetch((const char *)memory + at);
+    __asm__ volatile(""); /* Otherwise gcc takes the function for one without effect. */
+}
+
+void group_prefetch(const struct group_record *next, const struct group_record *then)
+{
+    prefetch(then, sizeof *then);
+    __builtin_prefetch(then->group.resources);
+    for (unsigned i = 0; i < next->group.resource_count; i++)
+        prefetch(resource_record(next->group.resources[i]), sizeof(struct resource_record));
+}
+
 struct group_record **node_groups_by_priority(const struct node_record *n, unsigned *ret_count)
 {
     struct group_record **groups = xcalloc(n->group_count + 1, sizeof *groups);

@@ -244,6 +244,9 @@ void group_book(struct group_record *g, struct node_record *owner);
 /* Get the groups that `n` owns by Priority, the highest first, and then in order of
  * creation; the caller frees the array. */
 struct group_record **node_groups_by_priority(const struct node_record *n, unsigned *ret_count);
+/* Prefetch the memory of the two groups that a loop handles after the present one. With thousands
+ * of groups, most of the work is waiting for memory. */
+void group_prefetch(const struct group_record *next, const struct group_record *then);
 void groups_sort_by_priority(struct group_record **groups, unsigned count);
 
 /* Sets of groups by where they may go back to: their preferred owners with AutoFailbackType,
