@@ -11,13 +11,13 @@
 #include "node/daemon_private.h"
 #include "node/farewell.h"
 #include "node/hangup.h"
+#include "node/loop_priority.h"
 #include "node/machine_id.h"
 #include "node/notify.h"
 #include "node/own_name.h"
 #include "node/peer_ids.h"
 #include "node/peers_file.h"
 #include "node/remedy.h"
-#include "node/start_priority.h"
 
 /* -------------------------------------------------------------------- opening */
 
@@ -375,10 +375,9 @@ void daemon_finish(struct daemon *d)
 int daemon_run(struct config *config)
 {
     struct daemon d;
-    int priority = start_priority_take();
 
+    loop_priority_take();
     daemon_start(&d, config);
-    start_priority_give_back(priority);
     uv_run(&d.loop, UV_RUN_DEFAULT);
     daemon_finish(&d);
     return d.exit_status;

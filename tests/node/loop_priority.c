@@ -1,4 +1,4 @@
-#include "node/start_priority.h"
+#include "node/loop_priority.h"
 
 #include <criterion/criterion.h>
 #include <pthread.h>
@@ -10,18 +10,16 @@ static void *own_priority(void *ret)
     return NULL;
 }
 
-Test(start_priority, is_given_back_and_not_inherited)
+Test(loop_priority, is_not_inherited)
 {
-    int before = getpriority(PRIO_PROCESS, 0), former = start_priority_take(), inherited;
-    int taken = getpriority(PRIO_PROCESS, 0);
+    int before = getpriority(PRIO_PROCESS, 0), inherited;
     pthread_t thread;
 
+    loop_priority_take();
     cr_assert_eq(pthread_create(&thread, NULL, own_priority, &inherited), 0);
     pthread_join(thread, NULL);
-    start_priority_give_back(former);
-    if (taken == before)
+    if (getpriority(PRIO_PROCESS, 0) == before)
         cr_skip_test("it is not permitted here");
-    cr_expect_eq(taken, -20);
+    cr_expect_eq(getpriority(PRIO_PROCESS, 0), -20);
     cr_expect_geq(inherited, 0);
-    cr_expect_eq(getpriority(PRIO_PROCESS, 0), before);
 }
