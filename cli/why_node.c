@@ -40,9 +40,9 @@ static const char *lapse_time(const struct story *s, const struct value *lapse)
                         text_ago(s->a, s->now_ms, ms));
 }
 
-/* " n1 lost its lease: it was not heard of for 2021 ms. It reports that its daemon was frozen, for
- * 5200 ms." A node tells the reason when it comes back; if it is back and has told none, it does
- * not know the reason. */
+/* " n1 lost its lease: it was not heard of for 2021 ms. It reports that its daemon or monitor was
+ * frozen, for 5200 ms." A node tells the reason when it comes back; if it is back and has told
+ * none, it does not know the reason. */
 void why_tell_lapse(const struct story *s, const struct value *node)
 {
     const struct value *lapse = value_get_map(node, "lapse");

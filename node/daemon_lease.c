@@ -212,8 +212,16 @@ static bool hears_majority(void *data)
     return members_hear_majority(d->members);
 }
 
+static uint64_t silent_ms(void *data)
+{
+    const struct daemon *d = data;
+
+    return d->monitor != NULL ? monitor_silent_ms(d->monitor) : 0;
+}
+
 void daemon_hear_pulse(struct pulse_config *config)
 {
+    config->monitor_silent_ms = silent_ms;
     config->hears_majority = hears_majority;
     config->lease = on_lease;
     config->joined = on_joined;

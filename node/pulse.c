@@ -29,10 +29,28 @@ static bool reaches_somebody(const struct pulse *p)
     return false;
 }
 
+/* Note whether the monitor has been silent for a whole lease. By then its services have ended, and
+ * it can neither report that nor start them again. So this node lets its lease run out, and other
+ * nodes take its groups. */
+static void look_at_monitor(struct pulse *p)
+{
+    uint64_t silent_ms = p->config.monitor_silent_ms(p->config.data);
+    bool hangs = silent_ms > pulse_lease_ms(p);
+
+    if (hangs && !p->monitor_hangs)
+        log_error("pulse",
+                  "no monitor has answered for %" PRIu64 " ms: this node gives up its lease until "
+                  "one does. If holdfast-monitor hangs, kill it: another one is started",
+                  silent_ms);
+    p->monitor_hangs = hangs;
+}
+
 static enum cause situation(const struct pulse *p)
 {
     uint32_t leader = consensus_leader(p->consensus);
 
+    if (p->monitor_hangs)
+        return CAUSE_LAPSE_FROZEN;
     /* A node applies only entries that it has written itself. */
     if (consensus_writing_ms(p->consensus) >= p->config.config->timing.pulse_ms)
         return CAUSE_LAPSE_DISK;
@@ -115,7 +133,8 @@ static void renew(struct pulse *p, uint64_t now)
     bool leading = consensus_is_leader(p->consensus);
     uint64_t life = pulse_life(p);
 
-    if (life == 0 || p->stopped || (!leading && (leader == 0 || leader == p->self)))
+    if (life == 0 || p->stopped || p->monitor_hangs ||
+        (!leading && (leader == 0 || leader == p->self)))
         return;
     uint64_t number = clock_slewed_ms();
     p->seq = number > p->seq ? number : p->seq + 1;
@@ -290,7 +309,7 @@ static void join_read(uint32_t code, void *data)
 
 static void join_step(struct pulse *p)
 {
-    if (!p->joining || p->join_under_way || p->stopped)
+    if (!p->joining || p->join_under_way || p->stopped || p->monitor_hangs)
         return;
     /* Do not join a cluster that has no name yet: the command that names it must come first. */
     if (cluster_name(pulse_state(p))[0] == '\0' && consensus_is_leader(p->consensus))
@@ -576,6 +595,7 @@ static void on_timer(uv_timer_t *timer)
     struct pulse *p = timer->data;
     uint64_t now = clock_boot_ms();
 
+    look_at_monitor(p);
     measure(p);
     keep_pace(p);
     renew(p, now);

@@ -60,6 +60,8 @@ struct pulse_config {
     /* Return whether this leader hears a majority. Without one NODE_DOWN would be committed later,
      * if at all, and the node may be back by then. */
     bool (*hears_majority)(void *data);
+    /* Get for how long this node has had no monitor that works; 0: it has one. */
+    uint64_t (*monitor_silent_ms)(void *data);
     void *data;
 };
 

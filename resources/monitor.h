@@ -103,6 +103,9 @@ uint32_t monitor_open(uv_loop_t *loop, const struct monitor_config *config,
 /* Close the link: the monitor and its resources go on. `m` is freed once the loop has run. */
 void monitor_close(struct monitor *m);
 bool monitor_is_ready(const struct monitor *m);
+/* Get for how long this node has had no monitor that works: one has not answered since it was
+ * given a lease, or has died and no other one is ready. 0: nothing is overdue. */
+uint64_t monitor_silent_ms(const struct monitor *m);
 /* Return whether the monitor knows `self_fencing`, and sets the mark of base/reset_mark.h for it;
  * false: the monitor is older than this daemon. Valid while the link is ready. */
 bool monitor_feeds_watchdog(const struct monitor *m);

@@ -26,6 +26,7 @@ enum {
     PATIENCE_MS = 5000, /* Report a failure after retrying for so long. */
     RETRY_FAILED_MS = 1000,
     ATTACH_MS = 5000,
+    PING_MS = 1000,
     /* Another daemon may have taken over a connection that ended sooner than this. Then wait before
      * connecting again, or the two would take it from each other without a pause. */
     SETTLED_MS = 1000,
@@ -63,6 +64,8 @@ struct monitor {
     uint64_t trying_since_ms; /* First failure to reach the monitor; loop's clock. 0: none. */
     uint64_t ready_since_ms;
     uint64_t pause_until_ms;
+    uint64_t pinged_ms;
+    uint64_t silent_since_ms;          /* See monitor_silent_ms(); 0: nothing is overdue. */
     void (*shutdown_done)(void *data); /* NULL: no shutdown was asked for. */
     void *shutdown_data;
     unsigned open; /* Handles and connections that still have a callback to come. */
@@ -142,6 +145,33 @@ struct monitor_clocks *monitor_clocks(struct monitor *m)
     return &m->clocks;
 }
 
+/* Any answer is a sign of life, also that of an older monitor, which knows no ping. */
+static void monitor_on_pong(uint32_t code, const char *message, const struct value *result,
+                            void *data)
+{
+    struct monitor *m = data;
+
+    (void)message;
+    (void)result;
+    if (code != ERROR_CONNECTION_ABORTED)
+        m->silent_since_ms = 0;
+}
+
+void monitor_ping(struct monitor *m)
+{
+    uint64_t now_ms = uv_now(m->loop);
+
+    if (!monitor_is_ready(m) || m->silent_since_ms != 0 || now_ms - m->pinged_ms < PING_MS)
+        return;
+    m->pinged_ms = m->silent_since_ms = now_ms;
+    rpc_call(m->conn, "ping", NULL, 0, monitor_on_pong, m);
+}
+
+uint64_t monitor_silent_ms(const struct monitor *m)
+{
+    return m->silent_since_ms != 0 ? uv_now(m->loop) - m->silent_since_ms : 0;
+}
+
 /* Compare the files, not the versions: two builds may have the same version, and older monitors do
  * not send theirs. */
 static bool runs_another_program(const struct monitor *m, const struct value *result)
@@ -187,7 +217,7 @@ static bool take_inventory(struct monitor *m, const struct value *result)
     m->old = runs_another_program(m, result);
     m->state = LINK_READY;
     m->known = true;
-    m->trying_since_ms = 0;
+    m->trying_since_ms = m->silent_since_ms = 0;
     m->ready_since_ms = uv_now(m->loop);
     if (m->callbacks.ready != NULL)
         m->callbacks.ready(incarnation, resources, count, m->data);
@@ -387,6 +417,7 @@ static void unreached(struct monitor *m)
         }
         if (m->known) {
             m->known = false;
+            m->silent_since_ms = now_ms;
             log_warn("monitor", "the monitor's process is gone");
             if (m->callbacks.gone != NULL)
                 m->callbacks.gone(m->data);

@@ -32,6 +32,8 @@ void monitor_orders_forget(struct monitor *m);
 struct rpc_conn *monitor_conn(const struct monitor *m);
 bool monitor_is_closed(const struct monitor *m);
 struct monitor_clocks *monitor_clocks(struct monitor *m);
+/* Ask for a sign of life, unless one was asked for lately: see monitor_silent_ms(). */
+void monitor_ping(struct monitor *m);
 /* Ask the monitor to shut down. It has ended when the connection is closed and its lock is free. */
 void monitor_send_shutdown(struct rpc_conn *conn);
 

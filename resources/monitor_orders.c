@@ -220,6 +220,7 @@ void monitor_set_lease(struct monitor *m, uint64_t incarnation, uint64_t asked_m
     sink_kv_uint(s, "asked_ms", asked_ms);
     rpc_notify(conn, "lease", &message.bytes);
     bytes_release(&message.bytes);
+    monitor_ping(m);
 }
 
 struct control {

@@ -17,6 +17,7 @@
  *   control    {id, code, input: bin}
  *   try_watchdog {}                           monitor_try_watchdog()
  *                -> {timeout_ms, lasts_ms}
+ *   ping       {}                             answered at once
  *   shutdown   {}                             answered when nothing runs any more;
  *                                             then the monitor's process ends
  *

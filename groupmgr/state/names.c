@@ -144,7 +144,7 @@ static const struct {
     [CAUSE_LAPSE_NO_ANSWER] = {"lapse-no-answer", "the leader did not renew its lease"},
     [CAUSE_LAPSE_DISK] = {"lapse-disk", "its disk stalled"},
     [CAUSE_LAPSE_BUSY] = {"lapse-busy", "its daemon was stalled by its own work"},
-    [CAUSE_LAPSE_FROZEN] = {"lapse-frozen", "its daemon was frozen"},
+    [CAUSE_LAPSE_FROZEN] = {"lapse-frozen", "its daemon or monitor was frozen"},
     [CAUSE_LAPSE_DAEMON_DEAD] = {"lapse-daemon-dead", "its daemon was dead"},
     [CAUSE_ENDING] = {"ending", "@ is down and has its TerminateBudget to end it"},
     [CAUSE_ENDED] = {"ended", "nothing of it runs on @ any more"},

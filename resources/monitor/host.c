@@ -304,6 +304,10 @@ static void host_on_request(struct rpc_conn *c, struct rpc_request *r, const cha
         attach(h, c, r, params);
         return;
     }
+    if (strcmp(method, "ping") == 0) {
+        rpc_reply(r, NULL);
+        return;
+    }
     while (i < sizeof orders / sizeof orders[0] && strcmp(method, orders[i].method) != 0)
         i++;
     if (i == sizeof orders / sizeof orders[0]) {

@@ -64,6 +64,30 @@ def test_after_the_lease(folder):
         c.wait_daemon(first)
 
 
+def monitor_pid(c, node):
+    return int((c.dir / node / "monitor.pid").read_text())
+
+
+def test_a_node_whose_monitor_hangs_loses_its_groups_and_stays_down_until_that_answers():
+    with Cluster() as c:
+        c.cli("n1", "group", "create", "g")
+        c.cli("n1", "resource", "create", "g/r", "--type", "process", "CommandLine=sleep 1000")
+        c.cli("n1", "group", "online", "g", "--node", "n2", "--wait")
+        hung = [monitor_pid(c, "n2"), monitor_pid(c, "n3")]  # One of them runs nothing.
+        for pid in hung:
+            os.kill(pid, signal.SIGSTOP)
+        try:
+            wait_for(lambda: [(g["state"], g["owner"]) for g in c.json("n1", "group", "list")]
+                     == [("Online", "n1")])
+            wait_for(lambda: [n["state"] for n in c.json("n1", "node", "list")]
+                     == ["Up", "Down", "Down"])
+        finally:
+            os.kill(hung[0], signal.SIGCONT)
+            os.kill(hung[1], signal.SIGKILL)
+        wait_for(lambda: all(n["state"] == "Up" for n in c.json("n1", "node", "list")))
+        assert "monitor was frozen" in c.cli("n1", "why", "n2").stdout
+
+
 def test_the_budget_comes_with_the_first_stop_command():
     with Cluster(1) as c:
         c.cli("n1", "group", "create", "g")

@@ -189,6 +189,12 @@ void world_setup(struct world *w)
     open_parts(w);
 }
 
+static uint64_t never_silent(void *data)
+{
+    (void)data;
+    return 0;
+}
+
 static bool hears_majority(void *data)
 {
     (void)data;
@@ -206,6 +212,7 @@ void world_pulse(struct world *w)
                                   .joined = on_joined,
                                   .lost = on_lost,
                                   .hears_majority = hears_majority,
+                                  .monitor_silent_ms = never_silent,
                                   .data = w};
 
     w->pulse = pulse_open(&config);
