@@ -171,6 +171,9 @@ bool node_may_run_elsewhere(const struct cluster *c, const struct node *n,
 /* Get the shortest TerminateBudget that a group of `n`, which is down, still waits for; 0: none
  * waits. The wait ends with a COMMAND_NODE_ENDED that says that this time has passed. */
 uint32_t node_next_ending_ms(const struct cluster *c, const struct node *n);
+/* Return whether other nodes would have to wait for a TerminateBudget before they start what `n`
+ * runs or ran. False if there is no other host. */
+bool node_has_budgets(const struct cluster *c, const struct node *n);
 
 /* Return whether node `id` was evicted. *ret_removed (NULL is fine) tells whether the leader has
  * reported that it is no longer in the raft configuration. It never will be again: ids are not

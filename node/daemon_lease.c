@@ -58,6 +58,8 @@ static void on_monitor_ready(uint64_t incarnation, const struct monitor_resource
     give_lease(d); /* The monitor needs it before any order. */
     executor_on_ready(d->executor, d->monitor, resources, count);
     if (d->incarnation == 0 && !d->joining && !d->lost) {
+        if (monitor_follows_crash(d->monitor))
+            pulse_on_crash(d->pulse);
         d->joining = true;
         pulse_join(d->pulse, incarnation);
     }
@@ -117,6 +119,7 @@ void daemon_recall_lost(struct daemon *d)
 static void on_monitor_gone(void *data)
 {
     struct daemon *d = data;
+    bool ran = !executor_is_idle(d->executor);
 
     log_error("monitor", "the monitor ended, and all resources with it; starting another monitor");
     executor_on_gone(d->executor);
@@ -124,6 +127,8 @@ static void on_monitor_gone(void *data)
      * that monitor, and learns only from the file that there was another one. Only a reboot can
      * lose the file, and a reboot also ends this node's incarnation. */
     write_lost(d);
+    if (ran)
+        pulse_on_crash(d->pulse);
 }
 
 /* The monitor died while a resource with SelfFencing ran: wait for the watchdog's reset.

@@ -216,7 +216,7 @@ static void say_resumed(struct pulse *p)
 
 static void become(struct pulse *p, uint64_t incarnation, bool resumed)
 {
-    p->joining = false;
+    p->joining = p->crashed = false;
     p->incarnation = incarnation;
     p->lapse_cause = CAUSE_NONE; /* The reason was sent with the attempt to join. */
     p->lapse_ms = 0;
@@ -256,6 +256,49 @@ static void life_is_over(struct pulse *p)
     p->config.lost(p->config.data);
 }
 
+/* Return whether services with a TerminateBudget ran here since this machine was booted, as far as
+ * this copy of the state knows. */
+static bool has_budgets(const struct pulse *p)
+{
+    const struct node *n = cluster_node(pulse_state(p), p->self);
+
+    return n != NULL && n->life.boot != 0 && n->life.boot == p->config.place.boot &&
+           node_has_budgets(pulse_state(p), n);
+}
+
+void pulse_on_crash(struct pulse *p)
+{
+    if (p->incarnation != 0 && !has_budgets(p))
+        return;
+    p->crashed = true;
+    if (pulse_life(p) == 0)
+        return;
+    /* A daemon that is still resuming gives up in any case: its copy may lack the budgets. */
+    p->incarnation = 0;
+    p->joining = false;
+    p->config.lost(p->config.data);
+}
+
+/* Return whether something of the former life of this node, `n`, may be left, and log why. */
+static bool must_wait_to_join(struct pulse *p, const struct node *n, const struct life_facts *life)
+{
+    if (node_may_run_elsewhere(pulse_state(p), n, life)) {
+        if (is_news(p, "elsewhere"))
+            log_warn("pulse",
+                     "this node was last up on another machine, or with another copy of %s, and "
+                     "may still run there: it joins once its former lease, the TerminateBudget "
+                     "and the wait for FencingRequired have ended",
+                     p->config.config->data_dir);
+        return true;
+    }
+    if (!p->crashed || !has_budgets(p))
+        return false;
+    if (is_news(p, "crashed"))
+        log_warn("pulse", "services were killed with their monitor, and no StopCommand has run: "
+                          "this node joins once its lease and their TerminateBudget have ended");
+    return true;
+}
+
 /* This copy of the state is up to date: take over the former incarnation, or begin a new one. */
 static void join_read(uint32_t code, void *data)
 {
@@ -277,15 +320,8 @@ static void join_read(uint32_t code, void *data)
         return;
     }
     struct life_facts life = pulse_life_facts(p, p->config.config->timing.lease_ms);
-    if (n != NULL && node_may_run_elsewhere(pulse_state(p), n, &life)) {
-        if (is_news(p, "elsewhere"))
-            log_warn("pulse",
-                     "this node was last up on another machine, or with another copy of %s, and "
-                     "may still run there: it joins once its former lease, the TerminateBudget "
-                     "and the wait for FencingRequired have ended",
-                     p->config.config->data_dir);
+    if (n != NULL && must_wait_to_join(p, n, &life))
         return;
-    }
     p->join_sent_ms = clock_boot_ms();
     p->join_client = digest_bytes(p->config.disk, strlen(p->config.disk)) | 1;
     p->join_seq = pulse_join_number(cluster_index(pulse_state(p)), p->join_sent_ms);

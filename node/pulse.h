@@ -75,6 +75,14 @@ void pulse_free(struct pulse *p); /* Once the loop has run. */
  * `incarnation` begin at once: they are refused if it is not alive. With `incarnation` 0 the caller
  * has made sure that nothing of an older incarnation runs any more. */
 void pulse_join(struct pulse *p, uint64_t incarnation);
+/* Services of this node were killed together with their monitor, so no StopCommand has undone what
+ * they left in the machine. If one had a TerminateBudget, give up the incarnation: lost() is
+ * called.
+ *
+ * Invariant: such a service starts elsewhere only after its budget, as if this node had been lost.
+ * This node reports nothing more, renews no lease, and does not come up, which would end the wait,
+ * before the state says that the budgets are over. After a reboot nothing is left to wait for. */
+void pulse_on_crash(struct pulse *p);
 uint64_t pulse_incarnation(const struct pulse *p); /* 0: not a member now. */
 /* The member `node` has answered this leader. */
 void pulse_on_answer(struct pulse *p, uint32_t node);

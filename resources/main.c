@@ -136,17 +136,24 @@ static int take_lock(const char *dir)
     return -1;
 }
 
-/* End services of an earlier monitor. A monitor that ended in order has removed its pid file and
- * left nothing. */
-static void end_leftovers(const char *dir)
+/* Return whether the last monitor of this folder was killed: one that ends in order removes its pid
+ * file, and leaves nothing. */
+static bool follows_crash(const char *dir)
 {
     char *path = xasprintf("%s/monitor.pid", dir);
-    unsigned count = access(path, F_OK) == 0 ? leftover_end(dir) : 0;
+    bool found = access(path, F_OK) == 0;
+
+    free(path);
+    return found;
+}
+
+static void end_leftovers(const char *dir)
+{
+    unsigned count = leftover_end(dir);
 
     if (count > 0)
         log_warn("monitor", "ended %u processes of services that outlived an earlier monitor",
                  count);
-    free(path);
 }
 
 static void write_pid(const char *dir)
@@ -219,6 +226,7 @@ static int serve(const struct options *o, int lock_fd, int ready_fd)
                                  .socket = o->socket,
                                  .node = o->node,
                                  .lock_fd = lock_fd,
+                                 .after_crash = follows_crash(o->dir),
                                  .self_fence = o->self_fence,
                                  .watchdog = o->watchdog};
     char message[512];
@@ -229,7 +237,8 @@ static int serve(const struct options *o, int lock_fd, int ready_fd)
     self_spare();
     self_open_many();
     realtime_enter();
-    end_leftovers(o->dir);
+    if (config.after_crash)
+        end_leftovers(o->dir);
     uv_loop_init(&loop);
     if (host_open(&loop, &config, &host, message, sizeof message) != 0) {
         log_error("monitor", "%s", message);

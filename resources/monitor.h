@@ -117,6 +117,9 @@ const char *monitor_exposed(const struct monitor *m);
 /* Return whether the monitor was started before an upgrade, and so runs another program than a new
  * one would. The answer is from the time of the last ready(). */
 bool monitor_is_old(const struct monitor *m);
+/* Return whether the monitor took the place of one that did not end in order, and had had no lease
+ * yet at the last ready(). */
+bool monitor_follows_crash(const struct monitor *m);
 
 /* While the link is down, orders are dropped. So after ready(), compare all resources and order
  * again. */

@@ -60,6 +60,7 @@ struct monitor {
     struct monitor_clocks clocks;
     char *exposed;            /* See monitor_exposed(). */
     bool old;                 /* See monitor_is_old(). */
+    bool after_crash;         /* See monitor_follows_crash(). */
     bool known;               /* ready() was called, but not gone() since. */
     uint64_t trying_since_ms; /* First failure to reach the monitor; loop's clock. 0: none. */
     uint64_t ready_since_ms;
@@ -214,6 +215,8 @@ static bool take_inventory(struct monitor *m, const struct value *result)
                                      "restart holdfastd";
     free(m->exposed);
     m->exposed = xstrdup(exposed);
+    if (!value_get_bool(result, "after_crash", &m->after_crash))
+        m->after_crash = false;
     m->old = runs_another_program(m, result);
     m->state = LINK_READY;
     m->known = true;
@@ -562,6 +565,11 @@ const char *monitor_exposed(const struct monitor *m)
 bool monitor_is_old(const struct monitor *m)
 {
     return m->old;
+}
+
+bool monitor_follows_crash(const struct monitor *m)
+{
+    return m->after_crash;
 }
 
 bool monitor_feeds_watchdog(const struct monitor *m)

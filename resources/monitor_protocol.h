@@ -5,7 +5,8 @@
  *   attach     {version}                      comes first; the monitor then obeys only
  *                                             this connection, and closes the one before.
  *                -> {version, revision, incarnation, pid, resources: [resource...],
- *                    exposed: monitor_exposed(), unless NULL (revision 4)}
+ *                    exposed: monitor_exposed(), unless NULL (revision 4),
+ *                    after_crash: monitor_follows_crash()}
  *   online     {id, operation, token, name, group, type, pending_timeout_ms,
  *               looks_alive_ms, is_alive_ms, properties: bin, instructions: bin,
  *               budget_ms, self_fencing}         the last two only if not 0 or false

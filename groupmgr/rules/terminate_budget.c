@@ -29,12 +29,11 @@ bool group_may_still_run(const struct group_record *g)
     return g->group.ending_ms != 0 || node_awaits_fencing(g->cluster, &g->owner->node);
 }
 
-void ending_begin(struct cluster *c, struct group_record *g)
+/* Get the running resource with the longest budget; NULL: none has one. */
+static const struct resource *longest_budget(const struct group_record *g)
 {
     const struct resource *longest = NULL;
-    char text[NAME_BYTES_MAX + 32];
 
-    assert(g->group.ending_ms == 0 && !node_is_up(g->owner));
     for (unsigned i = 0; i < g->group.resource_count; i++) {
         const struct resource *r = g->group.resources[i];
 
@@ -42,6 +41,25 @@ void ending_begin(struct cluster *c, struct group_record *g)
             (longest == NULL || r->budget_ms > longest->budget_ms))
             longest = r;
     }
+    return longest;
+}
+
+bool node_has_budgets(const struct cluster *c, const struct node *n)
+{
+    const struct node_record *record = find_node(c, n->id);
+
+    for (unsigned i = 0; i < record->group_count; i++)
+        if (record->groups[i]->group.ending_ms != 0 || longest_budget(record->groups[i]) != NULL)
+            return hosts_count(c) > 1;
+    return false;
+}
+
+void ending_begin(struct cluster *c, struct group_record *g)
+{
+    const struct resource *longest = longest_budget(g);
+    char text[NAME_BYTES_MAX + 32];
+
+    assert(g->group.ending_ms == 0 && !node_is_up(g->owner));
     if (longest == NULL)
         return;
     if (c->level >= ENDING_SHOWN_LEVEL)

@@ -249,7 +249,8 @@ static void reply_inventory(const struct host *h, struct rpc_request *r)
     const struct entry *e;
 
     msgpack_sink_init(&m, &b);
-    sink_map(&m.sink, h->exposed[0] != '\0' ? 6 : 5);
+    sink_map(&m.sink, h->exposed[0] != '\0' ? 7 : 6);
+    sink_kv_bool(&m.sink, "after_crash", h->after_crash);
     if (h->exposed[0] != '\0')
         sink_kv_str(&m.sink, "exposed", h->exposed);
     sink_kv_uint(&m.sink, "version", MONITOR_PROTOCOL_VERSION);
@@ -352,6 +353,7 @@ static void host_on_notification(struct rpc_conn *c, const char *method, const s
         until_ms = from_slewed(deadline_ms); /* A daemon of the first release. */
     if (!value_get_uint(params, "asked_ms", &asked_ms))
         asked_ms = until_ms > length_ms ? until_ms - length_ms : 0;
+    h->after_crash = false;
     lease_set(h->lease, incarnation, asked_ms, until_ms);
 }
 
@@ -454,6 +456,7 @@ uint32_t host_open(uv_loop_t *loop, const struct host_config *config, struct hos
     uint32_t rc;
 
     h->loop = loop;
+    h->after_crash = config->after_crash;
     h->dir = xstrdup(config->dir);
     h->node = xstrdup(config->node);
     watchdog_init(&watchdog, config->self_fence, config->watchdog, "/proc/sysrq-trigger");

@@ -32,6 +32,7 @@ struct host {
     struct self_fencing fencing;
     char refusal[256]; /* Text of the last refusal of self-fencing. */
     struct entry *entries;
+    bool after_crash; /* As in host_config, until the first lease. */
     bool shutting_down;
     bool finished;
 };

@@ -4,6 +4,7 @@ elsewhere. A link in a folder that all nodes see stands for an address: only one
 import os
 import pathlib
 import signal
+import time
 
 import pytest
 from harness import IO_PENDING, Client, Cluster, wait_for
@@ -66,6 +67,22 @@ def test_after_the_lease(folder):
 
 def monitor_pid(c, node):
     return int((c.dir / node / "monitor.pid").read_text())
+
+
+@pytest.mark.parametrize("killed", [["monitor.pid"], ["pid", "monitor.pid"]])
+def test_the_budget_is_waited_for_where_no_stop_command_could_run(folder, killed):
+    with Cluster() as c:
+        client = Client(c)
+        first = take_address(client, folder, TerminateBudget=3000)
+        client.close()
+        c.cli(first, "node", "pause", first)
+        killed_at = time.time()
+        for file in killed:
+            os.kill(int((c.dir / first / file).read_text()), signal.SIGKILL)
+        wait_for((folder / "clash").exists)  # Nobody has taken the link away.
+        assert (folder / "clash").stat().st_mtime - killed_at >= 3
+        other = next(n for n in c.names if n != first)
+        wait_for(lambda: c.json(other, "node", "show", first)["state"] == "Paused")
 
 
 def test_a_node_whose_monitor_hangs_loses_its_groups_and_stays_down_until_that_answers():

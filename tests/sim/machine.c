@@ -112,6 +112,7 @@ void process_on_exit(struct process *p, int status)
     trace(1, "%s %s ends with status %d", m->name, p->kind == PROCESS_DAEMON ? "daemon" : "monitor",
           status);
     if (p->kind == PROCESS_MONITOR) {
+        m->monitor_pid_file = status != 0;
         monitor_gone(m, false);
         return;
     }
@@ -164,12 +165,14 @@ static void monitor_begin(void *arg)
                                  .socket = socket,
                                  .node = m->name,
                                  .lock_fd = 3,
+                                 .after_crash = m->monitor_pid_file,
                                  .self_fence = sim.profile.watchdog_s > 0 ? SELF_FENCE_WATCHDOG
                                                                           : SELF_FENCE_NONE,
                                  .watchdog = "/dev/watchdog"};
     uv_loop_t *loop = sim_calloc(1, sizeof *loop);
     char message[256];
 
+    m->monitor_pid_file = true;
     snprintf(socket, sizeof socket, "%s/monitor.sock", m->config->data_dir);
     uv_loop_init(loop);
     if (host_open(loop, &config, &p->host, message, sizeof message) != 0)

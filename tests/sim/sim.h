@@ -119,6 +119,7 @@ struct machine {
     } slewed;
     int64_t wall_offset_ms;
     struct process *daemon, *monitor; /* NULL: none. */
+    bool monitor_pid_file;            /* A monitor has begun, and not ended in order. */
     struct disk *disk;
     struct small_file *folder; /* folder.c */
     unsigned folders;          /* That it has had. */
