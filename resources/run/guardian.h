@@ -61,6 +61,7 @@ struct guardian_plan {
     bool host_processes;  /* Run it outside the PID namespace, so that it sees all processes. */
     uint32_t budget_ms;   /* Time to end the service after the end of the lease; 0: at once. */
     uint32_t undo_ms;     /* The longest time that STOP may run after everything was killed. */
+    bool only_undo; /* Run only STOP: the service has ended with a guardian that was killed. */
 };
 
 struct guardian_events {

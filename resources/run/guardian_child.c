@@ -561,10 +561,11 @@ static void serve(struct warden *w)
 static void undo(struct warden *w)
 {
     bool in_order = w->stop_ran && !w->killing;
+    bool has_run = w->main_group != 0 || w->plan->only_undo;
 
     while (listen_to_monitor(w)) /* The lease may have ended during the killing. */
         continue;
-    if (in_order || w->at_once || w->main_group == 0 || w->undo_limit_ms == 0 ||
+    if (in_order || w->at_once || !has_run || w->undo_limit_ms == 0 ||
         w->plan->commands[GUARDIAN_STOP] == NULL || lease_is_over(w))
         return;
     w->killing = false;
@@ -638,6 +639,27 @@ static bool prepare(struct warden *w)
     return w->space == NULL || pid_namespace_enter(w->space) == 0;
 }
 
+/* Open the log and start the service, or tell why that cannot be. */
+static void begin(struct warden *w)
+{
+    w->log = open_log(w->plan);
+    bool has_log = w->log >= 0;
+    if (!has_log) {
+        tell(w, GUARDIAN_NOT_STARTED, STAGE_LOG, errno);
+        w->log = open("/dev/null", O_WRONLY | O_CLOEXEC);
+    }
+    if (w->plan->only_undo) {
+        w->at_once = !prepare(w);
+    } else if (has_log && is_too_late(w)) {
+        tell(w, GUARDIAN_NOT_STARTED, STAGE_FORK, ECANCELED);
+    } else if (has_log && !is_cancelled(w)) {
+        if (prepare(w))
+            start_main(w);
+        else
+            tell(w, GUARDIAN_NOT_STARTED, STAGE_FORK, errno);
+    }
+}
+
 _Noreturn void guardian_live(const struct guardian_plan *plan, const struct guardian_birth *b)
 {
     struct warden w = {.plan = plan,
@@ -659,18 +681,7 @@ _Noreturn void guardian_live(const struct guardian_plan *plan, const struct guar
     prctl(PR_SET_PDEATHSIG, SIGTERM);
     if (!monitor_lives(&w, b->monitor))
         _exit(1);
-    w.log = open_log(plan);
-    if (w.log < 0) {
-        tell(&w, GUARDIAN_NOT_STARTED, STAGE_LOG, errno);
-        w.log = open("/dev/null", O_WRONLY | O_CLOEXEC);
-    } else if (is_too_late(&w)) {
-        tell(&w, GUARDIAN_NOT_STARTED, STAGE_FORK, ECANCELED);
-    } else if (!is_cancelled(&w)) {
-        if (prepare(&w))
-            start_main(&w);
-        else
-            tell(&w, GUARDIAN_NOT_STARTED, STAGE_FORK, errno);
-    }
+    begin(&w);
     realtime_follow();
     if (w.main != 0)
         serve(&w);

@@ -39,6 +39,8 @@ struct handler {
     uv_timer_t timer; /* Next run of ReadyCommand; end of StopTimeout; a delayed report. */
     bool killed;        /* StopTimeout ran out. */
     bool misinstructed; /* The offline instruction was not valid. */
+    bool lost;          /* The guardian was killed, so it has not run StopCommand. */
+    bool hurried;       /* There is no time for StopCommand. */
 };
 
 static const char *text_property(struct handler *h, const char *name)
@@ -178,6 +180,7 @@ static void on_lost(void *data)
     struct handler *h = data;
 
     h->context->events->pid(0, h->context->data);
+    h->lost = true;
     fail(h, ERROR_RESOURCE_FAILED, "its guardian process was killed");
 }
 
@@ -195,6 +198,21 @@ static void report_gone(struct handler *h)
         status(h, HANDLER_OFFLINE, 0, "offline");
 }
 
+static const struct guardian_events process_guardian_events;
+
+/* Have a new guardian run the StopCommand that a killed one could not, once. Returns whether one
+ * was started. */
+static bool undo_for_lost_guardian(struct handler *h)
+{
+    if (!h->lost || h->hurried || h->plan.only_undo || h->started_ms == 0 ||
+        h->plan.commands[GUARDIAN_STOP] == NULL)
+        return false;
+    h->plan.only_undo = true;
+    h->plan.undo_ms = stop_timeout_ms(h);
+    h->guardian = guardian_start(h->context->guardians, &h->plan, &process_guardian_events, h);
+    return true;
+}
+
 static void on_gone(void *data)
 {
     struct handler *h = data;
@@ -202,8 +220,9 @@ static void on_gone(void *data)
     uv_timer_stop(&h->timer);
     guardian_free(h->guardian);
     h->guardian = NULL;
-    /* Otherwise the service ended without an order to stop. Then terminate() follows, and finds no
-     * guardian. */
+    if (undo_for_lost_guardian(h))
+        return;
+    /* If the service ended without an order to stop, terminate() follows, and finds no guardian. */
     if (h->state == PROCESS_STOPPING || h->state == PROCESS_TERMINATING)
         report_gone(h);
     else
@@ -369,6 +388,7 @@ static void process_terminate(struct handler *h)
 
 static void process_hurry(struct handler *h)
 {
+    h->hurried = true;
     if (h->guardian != NULL)
         guardian_kill_at_once(h->guardian);
 }

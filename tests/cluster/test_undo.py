@@ -36,11 +36,17 @@ def folder(tmp_path):
     return pathlib.Path(tmp_path)
 
 
-def test_after_a_failure(folder):
+def parent_of(pid):
+    return int(pathlib.Path(f"/proc/{pid}/stat").read_text().rpartition(")")[2].split()[1])
+
+
+@pytest.mark.parametrize("killed", ["service", "guardian"])
+def test_after_a_failure(folder, killed):
     with Cluster() as c:
         client = Client(c)
         first = take_address(client, folder)
-        os.kill(c.json(first, "resource", "show", "address")["pid"], signal.SIGKILL)
+        pid = c.json(first, "resource", "show", "address")["pid"]
+        os.kill(pid if killed == "service" else parent_of(pid), signal.SIGKILL)
         wait_for(lambda: holder(folder) not in (None, first))
         client.wait_group("g", "Online")
         client.close()
