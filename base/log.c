@@ -5,6 +5,7 @@
 #include <pthread.h>
 #include <stdarg.h>
 #include <stdbool.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -27,6 +28,7 @@ static struct {
     char *path; /* NULL for standard error. */
     char *who;
     enum log_level level_min;
+    bool to_journal; /* Lines begin with their priority, as sd-daemon(3) has it. */
     struct log_writer writer;
     unsigned long lost;   /* Lines that the writer had no room for. */
     struct log_loss loss; /* Lines that could not be written without a writer. */
@@ -56,6 +58,20 @@ static bool is_same_file(int a, int b)
     return fstat(a, &x) == 0 && fstat(b, &y) == 0 && x.st_dev == y.st_dev && x.st_ino == y.st_ino;
 }
 
+/* Return whether `fd` leads to systemd's journal: see JOURNAL_STREAM in systemd.exec(5). */
+static bool is_journal(int fd)
+{
+    const char *stream = getenv("JOURNAL_STREAM");
+    struct stat st;
+    char own[48];
+
+    if (stream == NULL || fstat(fd, &st) != 0)
+        return false;
+    snprintf(own, sizeof own, "%llu:%llu", (unsigned long long)st.st_dev,
+             (unsigned long long)st.st_ino);
+    return strcmp(own, stream) == 0;
+}
+
 /* Replace the descriptor of the log. Lock held. */
 static void log_use(int fd)
 {
@@ -83,6 +99,7 @@ unsigned log_open(const char *path, const char *who, enum log_level level_min)
     process_log.path = xstrdup(path);
     process_log.who = xstrdup(who);
     process_log.level_min = level_min;
+    process_log.to_journal = is_journal(fd);
     pthread_mutex_unlock(&process_log.lock);
     return 0;
 }
@@ -284,8 +301,9 @@ void log_write(enum log_level level, const char *area, const char *format, ...)
     if (log_reopen_soon)
         log_open_anew();
     va_start(args, format);
-    log_put_line(line, log_line_format(line, level, process_log.who, area, format, args));
+    size_t len = log_line_format(line, level, process_log.who, area, format, args);
     va_end(args);
+    log_put_line(line, process_log.to_journal ? log_line_add_priority(line, len, level) : len);
 unlock:
     pthread_mutex_unlock(&process_log.lock);
     errno = saved_errno;

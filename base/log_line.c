@@ -1,6 +1,7 @@
 #include "base/log_line.h"
 
 #include <stdio.h>
+#include <string.h>
 #include <time.h>
 
 static size_t write_stamp(char *out, size_t size)
@@ -47,6 +48,18 @@ size_t log_line_format(char line[LOG_LINE_BYTES], enum log_level level, const ch
     len += printed(vsnprintf(line + len, room - len, format, args), room - len);
     clean(line, len);
     line[len++] = '\n';
+    return len;
+}
+
+size_t log_line_add_priority(char line[LOG_LINE_BYTES], size_t len, enum log_level level)
+{
+    enum { PREFIX_BYTES = 3 };
+    static const char *const prefixes[] = {"<7>", "<6>", "<4>", "<3>"};
+
+    len = len + PREFIX_BYTES < LOG_LINE_BYTES ? len + PREFIX_BYTES : LOG_LINE_BYTES;
+    memmove(line + PREFIX_BYTES, line, len - PREFIX_BYTES);
+    memcpy(line, prefixes[level], PREFIX_BYTES);
+    line[len - 1] = '\n';
     return len;
 }
 

@@ -9,6 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/resource.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/error.h"
@@ -328,5 +329,26 @@ Test(log, held_lines_go_out_together_and_in_order)
     text = read_all(f.path);
     cr_assert_not_null(strstr(text, "what follows"));
     free(text);
+    teardown(&f);
+}
+
+Test(log, only_lines_for_the_journal_begin_with_their_priority)
+{
+    struct fixture f;
+    struct stat st;
+
+    setenv("JOURNAL_STREAM", "0:0", 1); /* Inherited from a unit, and meant for another file. */
+    setup(&f, LOG_INFO_);
+    log_warn("a", "plain");
+    cr_assert_eq(stat(f.path, &st), 0);
+    char *stream = xasprintf("%lu:%lu", (unsigned long)st.st_dev, (unsigned long)st.st_ino);
+    setenv("JOURNAL_STREAM", stream, 1);
+    cr_assert_eq(log_open(f.path, "n1", LOG_INFO_), 0);
+    log_warn("a", "%05000d", 0);
+    log_error("a", "grave");
+    char *text = read_all(f.path);
+    cr_assert(matches(text, "^2.*plain\n<4>2.* WARN n1 a: 0+\n<3>2.* ERROR n1 a: grave\n$"));
+    free(text);
+    free(stream);
     teardown(&f);
 }
