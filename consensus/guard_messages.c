@@ -50,7 +50,7 @@ static void recv_one(struct guard *g, struct raft_io *io, struct raft_message *m
     raft_index commit = raft_commit_index(io->data);
 
     if (a->prev_log_index + a->n_entries < commit && a->leader_commit > commit)
-        a->leader_commit = commit; /* The message proves no more than is known already. */
+        a->leader_commit = commit; /* Keep our commit index: see guard.h, 8. */
     guard_limit_commit(g, message);
     g->recv(io, message);
 }
@@ -92,7 +92,7 @@ static void skip_compacted(struct guard *g, const struct raft *r, struct raft_me
     *message = rest;
 }
 
-/* Give raft the entries of a message so that each change of the configuration comes first: see
+/* Split a message before each change of the configuration, and give raft the parts in order: see
  * guard.h, 5. */
 static void recv_entries(struct guard *g, struct raft_io *io, struct raft_message *message)
 {
@@ -255,8 +255,8 @@ static void correct_late_rejection(struct raft *r, struct raft_message *message)
         result->rejected = 0; /* Now it repeats the acknowledgement, which changes nothing. */
 }
 
-/* Give raft a follower's acknowledgement. If a majority then has more entries than one turn of the
- * loop applies, raft is given a part of it now, and all of it again in the next turn. */
+/* Give raft a follower's acknowledgement. If it would commit more than one turn of the loop may
+ * apply, pass it with a lower index now, and unchanged in the next turn. */
 static void recv_result(struct guard *g, struct raft_io *io, struct raft_message *message)
 {
     raft_index commit = raft_commit_index(io->data);

@@ -11,8 +11,8 @@
 #include "consensus/image.h"
 
 /* Get when the entry that is being applied came to the log. libraft raises last_applied only after
- * fsm_apply() has returned (legacy.c, applyCommand). If it did so before, this would be the time of
- * the next entry, which is later, or none. */
+ * fsm_apply() has returned (legacy.c, applyCommand). Should it ever do so earlier, the result would
+ * be too late, which is safe. */
 static uint64_t arrived_ms(const struct consensus *c)
 {
     raft_index index = raft_last_applied((struct raft *)&c->raft) + 1;
@@ -109,8 +109,8 @@ static int fsm_restore(struct raft_fsm *fsm, struct raft_buffer *buf)
     c->position = position;
     c->image_bytes = buf->len;
     retention_restart(&c->retention, c->retention.bytes);
-    /* Take over the time of the state: otherwise a leader whose clock was set back would stamp
-     * later entries with a time before that of the state, which would then stand still. */
+    /* Go on stamping from the snapshot's time. Otherwise a leader whose clock was set back would
+     * give earlier stamps, and the cluster's time would stand still. */
     if (c->callbacks.reached_ms != NULL) {
         c->stamp_ms = c->callbacks.reached_ms(c->data);
         c->stamp_boot_ms = clock_boot_ms();

@@ -21,8 +21,8 @@
 
 /* -------------------------------------------------------------------- opening */
 
-/* Let the log name nodes before this node has the state: by the names that the members had when it
- * last had the state, or else by those in the configuration file. */
+/* Load the names of nodes, for log lines until the state is there: from the peers file, else from
+ * the configuration. */
 static void recall_names(const struct daemon *d)
 {
     struct peers_file_entry *members = xcalloc(NODES_MAX, sizeof *members);
@@ -291,7 +291,7 @@ static void start_failed(const struct daemon *d, uint32_t code, const char *why)
     log_error("daemon", "cannot start: %s", text);
     fprintf(stderr, "holdfastd: cannot start: %s\n", text);
     fflush(stderr);
-    /* If this program was started a second time by mistake, the node has no trouble. */
+    /* Tell the other nodes, unless another daemon runs on this folder already. */
     if (d->folder != NULL || !farewell_daemon_runs(config))
         farewell_tell_trouble(config, "its daemon cannot start", text);
     if (code == ERROR_FILE_CORRUPT)

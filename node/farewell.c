@@ -209,8 +209,8 @@ void farewell_tell_trouble(const struct config *config, const char *what, const 
     struct joined member;
 
     if (self.disk != NULL && own_id_recall(config->data_dir, &member)) {
-        /* The file `member` may be what is damaged. Its id is then in the configuration file, if
-         * this node is one of the first. The others compare `identity`, too. */
+        /* If the file `member` is damaged, take this node's id from the configuration; founding
+         * nodes have it there. The others check that id against the folder's `identity`. */
         self.id = member.id != 0 ? member.id : config_self(config)->id;
         msgpack_sink_init(&m, &say);
         sink_map(&m.sink, 1);

@@ -20,8 +20,8 @@ struct relay {
     struct consensus *consensus;
     struct peers *peers;
     struct space *space;           /* NULL: no call is refused for lack of room. */
-    const struct replica *replica; /* NULL: no call is given a time. */
-    uint64_t told_now_ms;          /* The latest stamp that a leader has told. */
+    const struct replica *replica; /* NULL: calls get no deadline (until_ms). */
+    uint64_t told_now_ms;          /* Highest cluster time seen in a leader's reply. */
     struct pause_meter pause;
     uint64_t missed_ms; /* Sum of this machine's pauses, which clock_boot_ms() leaves out. */
     bool closing;

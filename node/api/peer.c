@@ -71,7 +71,7 @@ const char *node_fault(const struct api *a, const struct caller *caller)
     const struct cluster *c = replica_cluster(a->config.replica);
 
     /* The level is 0 if a node only tells how its daemon ended (farewell.h), and for builds from
-     * before levels, which cannot come up (groupmgr/commands/level.c). */
+     * before levels, which cannot come up (groupmgr/state/level.h). */
     if (caller->level != 0 && caller->level < cluster_level(c))
         return "its build does not know this cluster's functional level: upgrade it";
     /* From LIFE_FACTS_LEVEL on the state holds how long each node's leases last; below it all

@@ -44,7 +44,7 @@ struct api {
     unsigned rehearsals;              /* Rehearsals under way in other threads (whatif.c). */
     uint64_t resets_until_ms; /* Until then a watchdog test may reset this node (watchdog.c). */
     struct logged_refusal refusals[NODES_MAX];
-    char joining[64]; /* The folder that asked last to join, cut short: it is logged once. */
+    char joining[64]; /* Folder id of the last node that asked to join: retries are not logged. */
     char other_cluster[OTHER_CLUSTER_BYTES]; /* Last result of api_other_cluster(). */
     bool closing;
 };
@@ -62,7 +62,8 @@ unsigned api_timeout(const struct value *params);
 enum { READ_FAILURE_BYTES = 768 };
 uint32_t api_read_failure(const struct api *a, uint32_t code, char *message, size_t size);
 
-/* peer.c: why this node accepts nothing but marks (node/marks.h) from another one, or NULL. */
+/* peer.c: get why peer `c` is incompatible, or NULL. Such a peer may send only marks
+ * (node/marks.h). */
 const char *node_fault(const struct api *a, const struct caller *c);
 /* peer.c: why to refuse a node whose file calls the cluster `name`; NULL: it is this cluster's
  * name. Borrowed until the next call. */

@@ -21,7 +21,7 @@ def move(client, journal, node):
 
 def give_up(c, owner, journal):
     """Its daemon dies and its folder is of no use: another node goes on soon."""
-    peers = c.dir / owner / "peers"  # Whom it can tell that it has ended: node/directory.h.
+    peers = c.dir / owner / "peers"  # Whom it can tell that it has ended: node/peers_file.h.
     wait_for(lambda: peers.exists() and len(peers.read_text().splitlines()) == len(c.names) - 1)
     others = [n for n in c.names if n != owner]
     wait_for(lambda: all(c.json(n, "node", "show", owner)["version"] for n in others))
