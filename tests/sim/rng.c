@@ -1,4 +1,4 @@
-#include "tests/sim/sim.h"
+#include "tests/sim/rng.h"
 
 /* splitmix64, for seeding; xorshift128+ for the rest. */
 static uint64_t mix(uint64_t *x)

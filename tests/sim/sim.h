@@ -17,6 +17,9 @@
 #include <stdint.h>
 #include <uv.h>
 
+#include "tests/sim/event.h"
+#include "tests/sim/rng.h"
+
 enum { MACHINES_MAX = 7, DURATION_MS = 60000, NODE_IDS_MAX = 128 };
 enum { DRIFT_PPM_MAX = 4500 }; /* Of boot clocks. */
 enum { EPOCHS_MAX = 3 };
@@ -24,41 +27,6 @@ enum { EPOCHS_MAX = 3 };
 #define MS UINT64_C(1000000) /* The clock counts nanoseconds. */
 #define SECONDS (1000 * MS)
 #define NEVER_NS UINT64_MAX
-
-/* ------------------------------------------------------------------ chance
- * Each part draws from a stream of its own, so that what one of them draws does
- * not change what the others get. */
-
-struct rng {
-    uint64_t s[2];
-};
-void rng_seed(struct rng *r, uint64_t seed, uint64_t stream);
-uint64_t rng_next(struct rng *r);
-uint64_t rng_below(struct rng *r, uint64_t n);                  /* 0 .. n-1; n > 0 */
-uint64_t rng_range(struct rng *r, uint64_t low, uint64_t high); /* Both included. */
-bool rng_chance(struct rng *r, unsigned per_mille);
-/* Mostly near `low`, seldom up to `high`. */
-uint64_t rng_skewed(struct rng *r, uint64_t low, uint64_t high);
-
-/* ------------------------------------------------------------------ events */
-
-struct process;
-struct event;
-
-/* Call fire(arg) at `at_ns`, inside `p` (NULL: outside of any). If `p` has ended
- * by then nothing is called. `arg_free` frees arg after it fired or was dropped. */
-struct event *event_at(uint64_t at_ns, struct process *p, void (*fire)(void *arg), void *arg,
-                       void (*arg_free)(void *arg));
-/* One that is firing may have begun: see event_is_canceled(). */
-void event_cancel(struct event *e);
-/* The event that brought us into this process was canceled meanwhile. */
-bool event_is_canceled(void);
-/* From inside fire(): the argument is somebody else's now. */
-void event_keep_arg(void);
-void events_run(uint64_t until_ns);
-/* Deliver now what came while `p` was frozen, or forget it. */
-void events_deferred(struct process *p, bool deliver);
-void events_drop(void);
 
 /* ---------------------------------------------------------------- machines */
 
