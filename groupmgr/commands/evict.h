@@ -1,4 +1,4 @@
-/* Sets properties of a node, or removes it from the cluster. */
+/* Removes a node from the cluster. */
 #ifndef HOLDFAST_GROUPMGR_COMMANDS_EVICT_H
 #define HOLDFAST_GROUPMGR_COMMANDS_EVICT_H
 

@@ -17,7 +17,7 @@ command_handler apply_cluster_init, apply_cluster_set;
 /* dependencies.c */
 command_handler apply_resource_depend, apply_resource_dependencies, apply_resource_undepend;
 /* evict.c */
-command_handler apply_node_evict, apply_node_set;
+command_handler apply_node_evict;
 /* fence_node.c */
 command_handler apply_fence_attempt, apply_fence_confirm, apply_fence_node, apply_fence_result;
 /* fence_settings.c */
@@ -34,6 +34,8 @@ command_handler apply_resource_maintenance;
 command_handler apply_node_join, apply_node_removed;
 /* node_life.c */
 command_handler apply_node_down, apply_node_ended, apply_node_up, apply_pulse;
+/* node_settings.c */
+command_handler apply_node_set;
 /* operate_group.c */
 command_handler apply_group_move, apply_group_offline, apply_group_online;
 /* operate_resource.c */

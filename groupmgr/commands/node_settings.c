@@ -1,0 +1,30 @@
+/* Sets the properties of a node. */
+#include "groupmgr/commands/handlers.h"
+#include "groupmgr/rules/drain.h"
+#include "groupmgr/rules/rescue.h"
+#include "groupmgr/state/property.h"
+#include "groupmgr/state/refuse.h"
+#include "groupmgr/state/transition.h"
+#include "groupmgr/state/waiting.h"
+
+uint32_t apply_node_set(struct cluster *c, const struct command *cmd, struct reply *reply)
+{
+    enum { WAIT_GOES_ON_LEVEL = 3 }; /* Before, this ended the wait of a cold start. */
+    struct node_record *n = find_node_by_name(c, cmd->name);
+    uint32_t code;
+
+    if (n == NULL)
+        return refuse(reply, ERROR_CLUSTER_NODE_NOT_FOUND, "%s",
+                      cmd->name != NULL ? cmd->name : "");
+    code = commons_check(c, OBJECT_NODE, &cmd->settings.properties, reply);
+    if (code != 0)
+        return code;
+    commons_set(c, OBJECT_NODE, &n->node, &cmd->settings.properties);
+    node_configured(c, n);
+    node_note(c, n, CAUSE_CONFIGURED, NULL);
+    if (c->forming_until_ms == 0 || c->level < WAIT_GOES_ON_LEVEL)
+        rescue_stranded(c);
+    drains_retry(c);
+    queue_wake(c);
+    return 0;
+}
