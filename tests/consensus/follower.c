@@ -1,0 +1,145 @@
+/* One follower of real libraft. The test plays its leaders. */
+#include <criterion/criterion.h>
+
+#include "consensus/consensus_private.h"
+#include "consensus/guard_private.h"
+#include "tests/consensus/world.h"
+
+TestSuite(follower, .timeout = 120);
+
+struct follower {
+    struct world world;
+    struct node *node;
+    struct raft *raft;
+    struct raft_append_entries_result answer; /* The last one. */
+};
+
+static void on_sent(const struct raft_message *m, void *data)
+{
+    if (m->type == RAFT_APPEND_ENTRIES_RESULT)
+        ((struct follower *)data)->answer = m->append_entries_result;
+}
+
+static void follower_open(struct follower *f)
+{
+    node_open(f->node);
+    f->raft = &f->node->consensus->raft;
+    guard_on_send(f->node->consensus->guard, on_sent, f);
+}
+
+/* Open node 1 of two voters, with a snapshot after `threshold` entries (0: none). */
+static void setup(struct follower *f, unsigned threshold)
+{
+    world_setup(&f->world, 4, NULL);
+    f->world.first = 2;
+    f->world.threshold = threshold;
+    f->world.trailing = 1;
+    f->node = &f->world.nodes[0];
+    follower_open(f);
+}
+
+static struct raft_entry plain(raft_term term)
+{
+    return (struct raft_entry){.term = term, .type = RAFT_BARRIER, .buf = {raft_calloc(1, 8), 8}};
+}
+
+static struct raft_entry change(const struct follower *f, raft_term term, unsigned voters)
+{
+    struct raft_entry e = {.term = term, .type = RAFT_CHANGE};
+    struct raft_configuration c;
+
+    raft_configuration_init(&c);
+    for (unsigned i = 0; i < voters; i++)
+        raft_configuration_add(&c, i + 1, f->world.nodes[i].address, RAFT_VOTER);
+    cr_assert_eq(raft_configuration_encode(&c, &e.buf), 0);
+    raft_configuration_close(&c);
+    return e;
+}
+
+/* The leader of `term` sends `e`, which follows the entry `prev`. */
+static void append(struct follower *f, raft_term term, struct log_end prev, struct raft_entry e,
+                   raft_index commit)
+{
+    struct raft_message m = {.type = RAFT_APPEND_ENTRIES,
+                             .server_id = 2,
+                             .server_address = f->world.nodes[1].address,
+                             .append_entries = {.term = term,
+                                                .prev_log_index = prev.index,
+                                                .prev_log_term = prev.term,
+                                                .leader_commit = commit,
+                                                .entries = raft_malloc(sizeof e),
+                                                .n_entries = 1}};
+
+    e.batch = e.buf.base;
+    m.append_entries.entries[0] = e;
+    guard_recv(f->raft->io, &m);
+}
+
+static struct log_end after(raft_index index, raft_term term)
+{
+    return (struct log_end){.term = term, .index = index};
+}
+
+Test(follower, a_change_that_is_cut_off_leaves_the_one_before)
+{
+    struct follower f;
+
+    setup(&f, 0);
+    append(&f, 2, after(1, 1), change(&f, 2, 3), 1);
+    append(&f, 2, after(2, 2), change(&f, 2, 4), 2);
+    append(&f, 3, after(2, 2), plain(3), 3);
+    cr_expect_eq(f.raft->configuration.n, 3);
+    world_teardown(&f.world);
+}
+
+Test(follower, a_snapshot_between_two_changes_has_the_first)
+{
+    struct follower f;
+
+    setup(&f, 3);
+    append(&f, 2, after(1, 1), change(&f, 2, 3), 1);
+    append(&f, 2, after(2, 2), plain(2), 1);
+    append(&f, 2, after(3, 2), change(&f, 2, 4), 3);
+    RUN_UNTIL(&f.world, f.raft->trail.snapshot.index == 3);
+    cr_expect_eq(f.raft->configuration_last_snapshot_index, 2);
+    world_teardown(&f.world);
+}
+
+Test(follower, entries_after_the_last_compacted_one_are_not_rejected)
+{
+    struct follower f;
+
+    setup(&f, 3);
+    append(&f, 2, after(1, 1), plain(2), 1);
+    append(&f, 2, after(2, 2), plain(2), 3);
+    RUN_UNTIL(&f.world, f.raft->trail.offset == 2);
+    append(&f, 2, after(2, 2), plain(2), 3);
+    cr_expect_eq(f.answer.rejected, 0);
+    cr_expect_eq(f.answer.last_log_index, 3);
+    world_teardown(&f.world);
+}
+
+static int bring_entry_back(void *data)
+{
+    struct follower *f = data;
+
+    uv_loop_fork(&f->world.loop);
+    follower_open(f);
+    append(f, 2, after(1, 1), plain(2), 1);
+    append(f, 3, after(1, 1), plain(3), 1);
+    append(f, 4, after(1, 1), plain(2), 1);
+    append(f, 4, after(2, 2), plain(4), 1);
+    RUN_UNTIL(&f->world, f->answer.last_log_index == 3);
+    return 0;
+}
+
+Test(follower, an_entry_that_comes_back_while_its_first_copy_is_in_use_ends_the_process)
+{
+    struct follower f = {0};
+
+    world_setup(&f.world, 2, NULL);
+    f.node = &f.world.nodes[0];
+    int status = in_child(bring_entry_back, &f);
+    cr_expect_eq(status, WORLD_FATAL, "status %d", status);
+    world_teardown(&f.world);
+}
