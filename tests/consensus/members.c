@@ -1,6 +1,9 @@
 /* Changes of the configuration: joining, voting, leaving. */
 #include <criterion/criterion.h>
+#include <raft.h>
+#include <stdlib.h>
 
+#include "base/clock.h"
 #include "base/error.h"
 #include "tests/consensus/world.h"
 
@@ -158,5 +161,41 @@ Test(members, the_leader_itself_can_be_removed)
     RUN_UNTIL(&w, world_leader(&w) != NULL && world_leader(&w) != leader);
     commit(&w, "without it");
     cr_assert_neq(leader_of(&w), leader);
+    world_teardown(&w);
+}
+
+/* As the limit of heap.h, which libraft's table of entries in use reaches after 8 million. */
+static void *small_calloc(void *data, size_t count, size_t size)
+{
+    (void)data;
+    return count <= 1024 ? calloc(count, size) : NULL;
+}
+
+/* raft_uv drops messages only when an attempt to connect fails, and tells nobody. */
+static void let_connections_fail(struct world *w)
+{
+    uint64_t until_ms = clock_boot_ms() + 2 * (uint64_t)w->election_ms;
+
+    RUN_UNTIL(w, clock_boot_ms() > until_ms);
+}
+
+Test(members, the_log_goes_on_long_after_a_dead_node_was_removed)
+{
+    static struct raft_heap heap;
+    struct world w;
+
+    world_setup(&w, 2, NULL);
+    w.first = 1;
+    w.threshold = w.trailing = 64;
+    node_open(&w.nodes[0]);
+    heap = *raft_heap_get();
+    heap.calloc = small_calloc;
+    raft_heap_set(&heap);
+    join(&w, 2, CONSENSUS_STANDBY);
+    let_connections_fail(&w);
+    cr_assert_eq(try(&w, "remove", 2, 0), 0);
+    let_connections_fail(&w);
+    for (unsigned i = 0; i < 1100; i++)
+        node_commit(&w.nodes[0], "more");
     world_teardown(&w);
 }
