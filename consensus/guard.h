@@ -101,6 +101,11 @@
  *    that it does not). Its count of entries in flight wraps around, and it sends that follower
  *    nothing but heartbeats for the rest of its term. Therefore a rejection never says that the
  *    follower has less than it has acknowledged.
+ * 24. A follower notes a configuration as committed only if it is still the newest when it is
+ *    applied (replication.c, replicationApplyConfigurationChange). If the next change came before,
+ *    snapshots get an older configuration, and so does the follower if that change is cut off: it
+ *    may then lead beside another leader. A change is proposed only when the one before is
+ *    committed, so the guard notes that when a change is appended.
  *
  * Loop thread only. */
 #ifndef HOLDFAST_CONSENSUS_GUARD_H

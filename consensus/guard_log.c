@@ -185,6 +185,15 @@ uint64_t guard_arrived_ms(const struct guard *g, raft_index index)
                                                              : 0;
 }
 
+/* Note that the configuration before the change being appended is committed: see guard.h, 24. */
+static void commit_former(struct guard *g, struct raft *r)
+{
+    raft_configuration_close(&r->configuration_committed);
+    r->configuration_committed = g->former;
+    r->configuration_committed_index = g->former_index;
+    g->former_index = 0;
+}
+
 int guard_append(struct raft_io *io, struct raft_io_append *req, const struct raft_entry entries[],
                  unsigned n, raft_io_append_cb cb)
 {
@@ -192,6 +201,8 @@ int guard_append(struct raft_io *io, struct raft_io_append *req, const struct ra
     struct guarded_append *a = xcalloc(1, sizeof *a);
 
     assert(n > 0 && g->next_append > 0);
+    if (g->former_index != 0)
+        commit_former(g, io->data);
     a->req.data = a;
     a->user = req;
     a->user->cb = cb;
@@ -430,8 +441,7 @@ void guard_cancel_put(struct guard *g)
         put_done(&noting->req, RAFT_CANCELED);
 }
 
-/* Get a copy in memory of its own: raft may change the original while the snapshot is held. */
-static struct raft_configuration configuration_copy(const struct raft_configuration *from)
+struct raft_configuration guard_copy_configuration(const struct raft_configuration *from)
 {
     struct raft_configuration copy;
 
@@ -452,7 +462,7 @@ static bool correct_configuration(const struct raft *r, struct raft_snapshot *s)
 
     if (index <= s->configuration_index || index > s->index)
         return false;
-    s->configuration = configuration_copy(&r->configuration);
+    s->configuration = guard_copy_configuration(&r->configuration);
     s->configuration_index = index;
     return true;
 }

@@ -44,6 +44,25 @@ static unsigned change_behind_first(const struct raft_append_entries *a)
     return i < a->n_entries ? i : 0;
 }
 
+/* Keep the configuration that a change in `a` would replace, for guard_append(). */
+static void keep_former(struct guard *g, const struct raft *r, const struct raft_append_entries *a)
+{
+    raft_index index = r->configuration_uncommitted_index;
+
+    if (a->n_entries == 0 || a->entries[0].type != RAFT_CHANGE || index == 0 ||
+        index > a->prev_log_index)
+        return;
+    g->former = guard_copy_configuration(&r->configuration);
+    g->former_index = index;
+}
+
+static void drop_former(struct guard *g)
+{
+    if (g->former_index != 0)
+        raft_configuration_close(&g->former);
+    g->former_index = 0;
+}
+
 static void recv_one(struct guard *g, struct raft_io *io, struct raft_message *message)
 {
     struct raft_append_entries *a = &message->append_entries;
@@ -52,7 +71,9 @@ static void recv_one(struct guard *g, struct raft_io *io, struct raft_message *m
     if (a->prev_log_index + a->n_entries < commit && a->leader_commit > commit)
         a->leader_commit = commit; /* Keep our commit index: see guard.h, 8. */
     guard_limit_commit(g, message);
+    keep_former(g, io->data, a);
     g->recv(io, message);
+    drop_former(g);
 }
 
 static void message_free(struct raft_message *message)

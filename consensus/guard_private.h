@@ -84,6 +84,8 @@ struct guard {
     raft_index counted;                    /* up to this entry. */
     size_t turn_written;                   /* Bytes of entries appended in this turn. */
     struct later commit;
+    struct raft_configuration former; /* Configuration before the change being received, */
+    raft_index former_index;          /* and its entry; 0: none. */
     struct delayed *delayed, **delayed_tail; /* Oldest first. */
     struct delayed *early; /* Newest snapshot that the leader sent while this node took one. */
     struct guard *next;
@@ -101,6 +103,8 @@ int guard_load(struct raft_io *io, raft_term *term, raft_id *voted_for,
                struct raft_snapshot **snapshot, raft_index *start_index,
                struct raft_entry *entries[], size_t *n_entries);
 int guard_recover(struct raft_io *io, const struct raft_configuration *conf);
+/* Get a copy in memory of its own: raft may change the original. */
+struct raft_configuration guard_copy_configuration(const struct raft_configuration *from);
 int guard_truncate(struct raft_io *io, raft_index index);
 int guard_append(struct raft_io *io, struct raft_io_append *req, const struct raft_entry entries[],
                  unsigned n, raft_io_append_cb cb);
