@@ -96,7 +96,9 @@ static void skip_compacted(struct guard *g, const struct raft *r, struct raft_me
     raft_index last = r->trail.snapshot.index;
     struct raft_message rest = *message;
 
-    if (a->n_entries == 0 || a->prev_log_index >= r->trail.offset)
+    /* raft knows the term of entry `offset` only if the snapshot ends there. */
+    if (a->n_entries == 0 || r->trail.offset == 0 || a->prev_log_index > r->trail.offset ||
+        a->prev_log_index == last)
         return;
     rest.append_entries.prev_log_index = last;
     rest.append_entries.prev_log_term = r->trail.snapshot.term;

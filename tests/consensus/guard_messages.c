@@ -234,7 +234,7 @@ Test(guard_messages, entries_that_a_snapshot_stands_for_are_not_new_ones)
     send_entries(&f, "ab");
     cr_expect_eq(entries_seen.n[0], 0);
     cr_expect_eq(entries_seen.prev_index[0], 12);
-    f.raft.trail.offset = 10;
+    f.raft.trail.offset = 9;
     send_entries(&f, "abcd");
     cr_expect_str_eq(entries_seen.text, "abcd", "they are in the log, too");
     fake_close(&f);
