@@ -106,6 +106,10 @@
  *    snapshots get an older configuration, and so does the follower if that change is cut off: it
  *    may then lead beside another leader. A change is proposed only when the one before is
  *    committed, so the guard notes that when a change is appended.
+ * 25. libraft has its log twice: the terms, and the entries. If it cannot add to the entries, it
+ *    goes on with logs that differ (legacy.c, legacyHandleUpdateEntries). That happens without
+ *    memory, and if an entry that was cut off comes back while a write or a message still holds
+ *    it (log.c, refsTryInsert). The process ends then.
  *
  * Loop thread only. */
 #ifndef HOLDFAST_CONSENSUS_GUARD_H

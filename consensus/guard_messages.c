@@ -67,6 +67,8 @@ static void recv_one(struct guard *g, struct raft_io *io, struct raft_message *m
 {
     struct raft_append_entries *a = &message->append_entries;
     raft_index commit = raft_commit_index(io->data);
+    struct log_end before = log_end_of(io->data), after;
+    size_t written = g->turn_written;
 
     if (a->prev_log_index + a->n_entries < commit && a->leader_commit > commit)
         a->leader_commit = commit; /* Keep our commit index: see guard.h, 8. */
@@ -74,6 +76,9 @@ static void recv_one(struct guard *g, struct raft_io *io, struct raft_message *m
     keep_former(g, io->data, a);
     g->recv(io, message);
     drop_former(g);
+    after = log_end_of(io->data);
+    if (g->turn_written == written && (after.index != before.index || after.term != before.term))
+        guard_die(g, "adding entries to the log", RAFT_BUSY); /* See guard.h, 25. */
 }
 
 static void message_free(struct raft_message *message)

@@ -188,6 +188,8 @@ void proposals_flush(struct consensus *c)
     buffer.len = b->entry.len;
     bytes_release(&b->entry);
     int rv = raft_apply(&c->raft, &b->req, &buffer, 1, entry_applied);
+    if (rv == RAFT_NOMEM) /* See guard.h, 25. */
+        c->callbacks.fatal("out of memory", c->data);
     if (rv != 0) {
         raft_free(buffer.base);
         under_way_remove(c, b);
