@@ -110,6 +110,10 @@
  *    goes on with logs that differ (legacy.c, legacyHandleUpdateEntries). That happens without
  *    memory, and if an entry that was cut off comes back while a write or a message still holds
  *    it (log.c, refsTryInsert). The process ends then.
+ * 26. raft_uv keeps the last three messages for a server that it cannot reach, and their entries
+ *    stay in use. libraft's table of entries in use then grows with each later entry (log.c,
+ *    refsInit), to the limit of heap.h. Therefore a server that is sent no entries any more is sent
+ *    three messages that say nothing: nudge.c.
  *
  * Loop thread only. */
 #ifndef HOLDFAST_CONSENSUS_GUARD_H
