@@ -4,6 +4,7 @@ import contextlib
 import os
 import signal
 import subprocess
+import threading
 import time
 import types
 import xml.etree.ElementTree as xml
@@ -142,6 +143,28 @@ def test_a_gap_is_measured_and_a_probe_tells_where_a_group_runs():
     assert not watch.twice
     with watching({"web": "true"}) as watch:
         wait_for(lambda: watch.twice)
+
+
+@pytest.mark.parametrize("fault", ["freeze", "kill"])
+def test_a_gap_is_measured_while_the_probe_of_the_owner_hangs(fault):
+    answering, frozen, cluster = threading.Event(), [], Cluster()
+    answering.set()
+    cluster.inside = lambda node, _: 0 if node == "a" and answering.wait() else 1
+    watch = Watch(cluster, ["web"], {"web": "probe"}, lambda: frozen)
+    with service("a", 1) as process:
+        wait_for(lambda: watch.services.look()["web"])
+        watch.start()
+        try:
+            wait_for(lambda: "web" in watch.seen)
+            answering.clear()
+            if fault == "freeze":
+                frozen.append("a")
+            else:
+                process.kill()
+            wait_for(lambda: watch.gaps["web"] > 0.4)
+        finally:
+            answering.set()
+            watch.stop()
 
 
 def test_what_is_made_and_healed_is_told_and_what_was_left_out():

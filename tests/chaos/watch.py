@@ -15,7 +15,6 @@ there at least, from the latest moment at which its node can have woken.
 """
 
 import collections
-import concurrent.futures
 import os
 import threading
 import time
@@ -129,26 +128,34 @@ class Watch(threading.Thread):
         self.seen: set[str] = set()
         self.twice: list[Twice] = []
         self.fault: Optional[BaseException] = None
-        self.pool = concurrent.futures.ThreadPoolExecutor(max(1, len(cluster.names)))
+        # By (group, node): when its last probe began, if that succeeded; and when the node was last
+        # seen frozen or losing the group's processes, which voids the probes begun before.
+        self.confirmed: dict[tuple[str, str], float] = {}
+        self.voided: dict[tuple[str, str], float] = {}
+        self.hosts: dict[str, set[str]] = {}  # The nodes with a process of each probed group.
+        self.unanswered = {group: set(cluster.names) for group in probes}
+        self.nodes = list(cluster.names)
 
     def run(self) -> None:
-        probing = threading.Thread(target=self.guard, args=(self.probe_all,), daemon=True)
-        if self.probes:
-            probing.start()
+        # A thread for each node: a probe hangs on a node that freezes or dies, which is just when
+        # the other nodes must be watched.
+        probing = [threading.Thread(target=self.guard, args=(self.keep_probing, group, node),
+                                    daemon=True) for group in self.probes for node in self.nodes]
+        for thread in probing:
+            thread.start()
         self.guard(self.look_all)
-        if self.probes:
-            probing.join()
+        for thread in probing:
+            thread.join()
 
-    def guard(self, work: Callable[[], None]) -> None:
+    def guard(self, work: Callable[..., None], *args: str) -> None:
         try:
-            work()
+            work(*args)
         except BaseException as e:  # pylint: disable=broad-except
             self.fault = e
 
     def stop(self) -> None:
         self.stopping.set()
         self.join()
-        self.pool.shutdown()
         if self.fault:
             raise self.fault
 
@@ -159,6 +166,8 @@ class Watch(threading.Thread):
             began = time.monotonic()
             asleep = set(self.frozen())
             found = self.services.look()
+            for group in self.probes:
+                self.look_probed(group, {life.node for life in found.get(group, [])}, asleep, began)
             for group in {*self.gaps, *found} - set(self.probes):
                 lives = found.get(group, [])
                 self.runs(group, any(life.node not in asleep for life in lives), began)
@@ -202,20 +211,34 @@ class Watch(threading.Thread):
 
     # ------------------------------------------------------------ commands
 
-    def probe_all(self) -> None:
-        while not self.stopping.wait(PROBE_SECONDS):
-            for group, command in self.probes.items():
-                nodes, began = self.cluster.names, time.monotonic()
-                answers = self.pool.map(lambda node, c=command: self.probe(node, c), nodes)
-                found = [node for node, runs in zip(nodes, answers) if runs]
-                self.runs(group, bool(found), began)
-                if len(found) < 2:
-                    continue
-                first, other = (Life(node, "?", None) for node in found[:2])
+    def look_probed(self, group: str, hosts: set[str], asleep: set[str], now: float) -> None:
+        """Judge a group by the last answer of each node, without waiting for a new one."""
+        for node in asleep | (self.hosts.get(group, set()) - hosts):
+            self.voided[group, node] = now
+        self.hosts[group] = hosts
+        answered = not self.unanswered[group]
+        found = self.confirmed_on(group)
+        if found or answered or group in self.seen:
+            self.runs(group, bool(found), now)
+
+    def confirmed_on(self, group: str) -> list[str]:
+        return [node for node in self.nodes
+                if self.confirmed.get((group, node), 0) > self.voided.get((group, node), 0)]
+
+    def keep_probing(self, group: str, node: str) -> None:
+        command = self.probes[group]
+        while not self.stopping.is_set():
+            began = time.monotonic()
+            self.confirmed[group, node] = began if self.probe(node, command) else 0
+            self.unanswered[group].discard(node)
+            found = self.confirmed_on(group)
+            if node in found[1:]:
+                first, other = Life(found[0], "?", None), Life(node, "?", None)
                 seen = now_ns()
                 if self.awake(first, other) and all(self.probe(life.node, command)
                                                     for life in (first, other, first)):
                     self.note(group, (first, other), seen)
+            self.stopping.wait(PROBE_SECONDS)
 
     def probe(self, node: str, command: str) -> bool:
         try:

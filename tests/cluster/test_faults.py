@@ -609,6 +609,11 @@ def test_status_and_heal_tell_of_a_node_that_is_no_member(cluster, capsys, monke
     monkeypatch.undo()
 
 
+def test_a_probe_that_hangs_has_failed(cluster, monkeypatch):
+    monkeypatch.setattr("faults.backend.COMMAND_SECONDS", 0.2)
+    assert cluster.inside("n1", "exec sleep 5") == 124
+
+
 def test_the_command_does_what_its_words_say(cluster, capsys):
     there = ("--dir", cluster.dir)
     for args, line in [("partition n1,n2 / n3 --one-way", "partition  n1>n3"),

@@ -4,6 +4,7 @@ import abc
 import contextlib
 import copy
 import secrets
+import subprocess
 import time
 
 from . import memory, places, rot
@@ -19,6 +20,8 @@ CORRUPTIBLE = ("segment", "snapshot")
 STOP_SECONDS = 120  # Services may take their time, and the engine gives them 100 s.
 CLOCK_SECONDS_MAX = 100 * 365 * 86400
 ANSWER_SECONDS = 8
+COMMAND_SECONDS = 10  # For a command inside a node.
+TIMED_OUT = 124  # The status of a command that took longer, as with timeout(1).
 MEMBER_SECONDS = 60  # After a heal, until a node that runs is a member.
 
 
@@ -138,6 +141,16 @@ class Backend(abc.ABC):
         if not nodes:
             raise Wrong("no node is named; name one, or several as n1,n2")
         return nodes
+
+    @staticmethod
+    def exit_status(words):
+        """Run a program without input and output, for COMMAND_SECONDS at most."""
+        try:
+            return subprocess.run(words, check=False, timeout=COMMAND_SECONDS,
+                                  stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL,
+                                  stderr=subprocess.DEVNULL).returncode
+        except subprocess.TimeoutExpired:
+            return TIMED_OUT
 
     @staticmethod
     def check_word(word, words, what):

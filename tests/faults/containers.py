@@ -297,9 +297,7 @@ class Containers(Backend):
     def inside(self, node, command):
         if not self._running(node) or self.stands_still(node):
             raise FaultError(f"{node} does not run")
-        return subprocess.run(["docker", "exec", self.container(node), "sh", "-c", command],
-                              check=False, stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL,
-                              stderr=subprocess.DEVNULL).returncode
+        return self.exit_status(["docker", "exec", self.container(node), "sh", "-c", command])
 
     def stands_still(self, node):
         details = self.inspect_all().get(node)

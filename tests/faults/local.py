@@ -105,9 +105,7 @@ class Local(Backend):
         return node if folder and folder == str(self.dir / node) and node in self.names else None
 
     def inside(self, node, command):
-        return subprocess.run([self.dir / node / "run", "sh", "-c", command], check=False,
-                              stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL,
-                              stderr=subprocess.DEVNULL).returncode
+        return self.exit_status([self.dir / node / "run", "sh", "-c", command])
 
     def processes(self, node):
         return NodeProcesses(self.dir / node)
