@@ -562,6 +562,13 @@ def test_what_is_asked_wrongly_is_explained_and_changes_nothing(tmp_path, cluste
             ("xyz n1", 2, "\"xyz\" is no verb;"),
             ("random --groups nosuch", 1, "there is no group nosuch in this cluster"),
             ("random --plan --probe nosuch=true", 1, "there is no group nosuch in this cluster"),
+            ("kill n1 --plan", 2, "kill was not done"),
+            ("drop n1 0% --one-way", 0, "--one-way is an option of partition, and drop ignores"),
+            ("random --clients 33", 2, "0 to 32, not 33"),
+            ("random --minutes inf", 2, "less than a million"),
+            ("random --json -", 2, "name a file"),
+            (f"random --json {tmp_path}/v --junit {tmp_path}/v", 2, "the same file"),
+            ("heal partition", 2, "`heal network` ends partitions and drops"),
             ("heal --now-please", 2, "no option --now-please")]:
         got, out, err = run(capsys, "--dir", cluster.dir, *args.split())
         assert (got, words in err, out) == (status, True, ""), (args, got, err)

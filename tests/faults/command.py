@@ -268,6 +268,8 @@ def do_start(c, words, options):
 
 def do_heal(c, words, _):
     for word in words:
+        if word in ("partition", "drop"):
+            raise Usage("`heal network` ends partitions and drops, both together")
         if word not in KINDS:
             raise Usage(f"\"{word}\" is no kind of fault; one of: {', '.join(KINDS)}")
     other = claim.holder(c.state.path.parent)
@@ -328,6 +330,9 @@ def do_random(c, words, options):
         return 0
     files = [(pathlib.Path(file), form) for file, form in (
         (options.json, report.as_json), (options.junit, report.as_junit)) if file]
+    paths = [file.resolve() for file, _ in files if file.is_file() or not file.exists()]
+    if len(set(paths)) < len(paths):
+        raise Usage("--json and --junit name the same file")
     for file, _ in files:
         report.make_room(file)
     for ending in (signal.SIGTERM, signal.SIGHUP):
@@ -381,8 +386,20 @@ def listed(text):
 def positive(text):
     value = float(text)
     if not 0 < value < 1e6:
-        raise argparse.ArgumentTypeError(f"\"{text}\" is not more than 0")
+        raise argparse.ArgumentTypeError(f"\"{text}\" is not more than 0 and less than a million")
     return value
+
+
+def clients(text):
+    if not 0 <= int(text) <= 32:
+        raise argparse.ArgumentTypeError(f"it takes 0 to 32, not {text}")
+    return int(text)
+
+
+def verdict_file(text):
+    if text == "-":
+        raise argparse.ArgumentTypeError("name a file; standard output has the verdict as text")
+    return text
 
 
 def kinds(text):
@@ -419,6 +436,24 @@ def chooses(options):
     return options.project or options.label or options.container
 
 
+# The options that only one verb reads.
+OPTIONS_OF = {"random": ("--seed", "--minutes", "--faults", "--groups", "--probe", "--longest-gap",
+                         "--clients", "--json", "--junit"),
+              "up": ("-n", "--backend", "--profile", "--mode"),
+              "partition": ("--one-way",), "start": ("--no-wait",), "down": ("--now",)}
+
+
+def check_options(argv, verb, options):
+    """Warn of options that the verb ignores. Refuse --plan, which promises to break nothing."""
+    if options.plan and verb != "random":
+        raise Usage(f"--plan is an option of random only, so {verb} was not done")
+    named = {word.partition("=")[0] for word in argv}
+    for owner, names in OPTIONS_OF.items():
+        for name in names:
+            if name in named and owner != verb:
+                warn(f"{name} is an option of {owner}, and {verb} ignores it")
+
+
 def parse(argv):
     p = Parser(prog=places.TOOL, add_help=False, allow_abbrev=False)
     p.add_argument("--dir", default=os.environ.get("HOLDFAST_CLUSTER_DIR"))
@@ -438,9 +473,9 @@ def parse(argv):
     p.add_argument("--groups", type=listed, default=[])
     p.add_argument("--probe", type=probe, action="append", default=[])
     p.add_argument("--longest-gap", type=positive, default=60)
-    p.add_argument("--clients", type=int, choices=range(33), default=3, metavar="0...32")
-    p.add_argument("--json")
-    p.add_argument("--junit")
+    p.add_argument("--clients", type=clients, default=3)
+    p.add_argument("--json", type=verdict_file)
+    p.add_argument("--junit", type=verdict_file)
     p.add_argument("--now", action="store_true")
     p.add_argument("--no-wait", action="store_true")
     options, words = p.parse_known_args(argv)
@@ -530,6 +565,7 @@ def main(argv=None):
         return 0
     try:
         options, (verb, *words) = parse(argv)
+        check_options(argv, verb, options)
         if verb != "up":
             return carry_out(verb, words, options)
         arguments(words, 0, 0, "up [-n N] [--backend NAME] [--profile NAME] [--mode MODE]")
