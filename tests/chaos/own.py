@@ -14,7 +14,7 @@ import time
 from collections.abc import Callable, Iterator
 from typing import Any, NamedTuple, Optional
 
-from faults import FaultError, Impossible, claim, places
+from faults import FaultError, Impossible, claim
 from faults.rpc import Broken, Refused, ask
 
 from . import verdict
@@ -127,11 +127,27 @@ def groups_of(cluster: Any) -> list[dict[str, Any]]:
             return found
         except (Broken, Refused) as e:
             why = f"{node}: {e}"
-    raise FaultError(f"no node of the cluster answers ({why}); {places.TOOL} status tells more")
+    raise FaultError(f"no node of the cluster answers ({why}); {cluster.tool} status tells more")
+
+
+def check_unbroken(cluster: Any) -> None:
+    """FaultError for faults that waiting does not end. Asks no node: a broken one takes long."""
+    wrong = [f"{node} is {kind}" for kind, node, _ in cluster.faults()
+             if kind in ("down", "frozen")]
+    wrong += [f"{node} is cut off" for node in cluster.cut_off()]
+    if wrong:
+        refuse_broken(cluster, wrong)
+
+
+def refuse_broken(cluster: Any, wrong: list[str]) -> None:
+    raise FaultError(f"the cluster is not whole before anything is broken: {'; '.join(wrong)}. "
+                     f"Mend that first: {cluster.tool} heal")
 
 
 def check_names(cluster: Any, wish: Wish) -> None:
     """FaultError if a group that the user names is not there, as far as a node answers."""
+    if not wish.groups and not wish.probes:
+        return
     try:
         there = [g["name"] for g in groups_of(cluster) if not g["name"].startswith(OURS)]
     except FaultError:
@@ -145,7 +161,7 @@ def check_names(cluster: Any, wish: Wish) -> None:
 def check_online(cluster: Any, wish: Wish) -> None:
     """FaultError if a group that the user names does not run, and will not by waiting."""
     named = {*wish.groups, *wish.probes}
-    for group in groups_of(cluster):
+    for group in groups_of(cluster) if named else ():
         wanted = group["state"] != "Failed" and group["persistent"] != "Offline"
         if group["name"] in named and group["state"] != "Online" and not wanted:
             refuse_idle(group["name"], group["state"])
@@ -159,7 +175,7 @@ def refuse_idle(group: str, state: str) -> None:
 def sweep(cluster: Any) -> None:
     """Remove the groups of these clients, also those that an earlier run has left."""
     caller = Caller(cluster.names, cluster.socket, random.Random(0))
-    with contextlib.closing(caller), told_as_fault():
+    with contextlib.closing(caller), told_as_fault(cluster):
         for group in groups_of(cluster):
             if not group["name"].startswith(OURS):
                 continue
@@ -172,13 +188,13 @@ def sweep(cluster: Any) -> None:
 
 
 @contextlib.contextmanager
-def told_as_fault() -> Iterator[None]:
+def told_as_fault(cluster: Any) -> Iterator[None]:
     try:
         yield
     except (Refused, Gone) as e:
         why = f"no answer to {e} in time" if isinstance(e, Gone) else e
         raise FaultError(f"groups {OURS}* of the clients are left: {why}. The next run, or "
-                         f"{places.TOOL} heal, removes them") from e
+                         f"{cluster.tool} heal, removes them") from e
 
 
 def make_objects(cluster: Any) -> Objects:
@@ -235,8 +251,7 @@ class Run:
         kinds, episodes = planned(self.cluster, self.wish)
         wrong = verdict.rest(self.cluster, 10, ())
         if wrong:
-            raise FaultError(f"the cluster is not whole before anything is broken: "
-                             f"{'; '.join(wrong)}. Mend that first: {places.TOOL} heal")
+            refuse_broken(self.cluster, wrong)
         sweep(self.cluster)
         groups = self.chosen()
         before = self.cluster.quarantined()

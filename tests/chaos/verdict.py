@@ -1,5 +1,6 @@
 """What is checked when the faults are over. Each check yields what is wrong, in words."""
 
+import concurrent.futures
 import contextlib
 import statistics
 import time
@@ -52,7 +53,9 @@ def rest(cluster, seconds, at_home=STEADY):
     `at_home`: on the node that they prefer."""
     end = time.monotonic() + seconds
     while True:
-        wrong = sorted({w for n in cluster.names for w in unrest(cluster, n, at_home)})
+        with concurrent.futures.ThreadPoolExecutor(len(cluster.names)) as pool:
+            said = pool.map(lambda n: list(unrest(cluster, n, at_home)), cluster.names)
+            wrong = sorted({w for of_node in said for w in of_node})
         if not wrong or time.monotonic() > end:
             return wrong
         time.sleep(0.1)

@@ -621,6 +621,18 @@ def test_a_probe_that_hangs_has_failed(cluster, monkeypatch):
     assert cluster.inside("n1", "exec sleep 5") == 124
 
 
+@pytest.mark.parametrize("fault, state", [("partition", "cut off"), ("freeze", "frozen"),
+                                          ("stop", "down")])
+def test_random_refuses_a_broken_cluster_without_asking_it(cluster, capsys, monkeypatch, fault,
+                                                           state):
+    getattr(cluster, fault)(["n1"])
+    with monkeypatch.context() as patch:
+        patch.setattr("faults.rpc.Rpc.__init__", lambda *_: pytest.fail("a node was asked"))
+        status, _, err = run(capsys, "--dir", cluster.dir, "random")
+    assert status == 1
+    assert f"n1 is {state}. Mend that first: scripts/faults --dir {cluster.dir} heal" in err
+
+
 def test_the_command_does_what_its_words_say(cluster, capsys):
     there = ("--dir", cluster.dir)
     for args, line in [("partition n1,n2 / n3 --one-way", "partition  n1>n3"),

@@ -30,6 +30,7 @@ class Backend(abc.ABC):
     what they are given, note it (state.py), and have it done."""
 
     name = None
+    tool = places.TOOL  # For advice: the command, with the options that name this cluster.
 
     def __init__(self, state):
         self.state = state
@@ -200,7 +201,7 @@ class Backend(abc.ABC):
         while wait and any(self._running(n) for n in nodes):
             if time.monotonic() > end:
                 raise FaultError(f"{', '.join(nodes)}: not all have ended within {STOP_SECONDS} s; "
-                                 f"see what is in the way: {places.TOOL} status")
+                                 f"see what is in the way: {self.tool} status")
             time.sleep(0.05)
 
     def running(self, node):

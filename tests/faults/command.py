@@ -59,6 +59,7 @@ import os
 import pathlib
 import re
 import secrets
+import shlex
 import signal
 import sys
 
@@ -340,6 +341,7 @@ def do_random(c, words, options):
     result = None
     try:
         with claim.claimed(c.state.path.parent):
+            own.check_unbroken(c)
             own.check_names(c, wish)
             own.check_online(c, wish)
             print(f"seed {wish.seed}: about {wish.minutes:g} minute{'s' * (wish.minutes != 1)}",
@@ -535,6 +537,13 @@ def up(options):
     say(f"{told.members(c.names)}, in {c.state.path.parent}")
 
 
+def tool_for(options):
+    """The command with the options that name the cluster, to be pasted into a shell."""
+    named = [("--project", options.project), *(("--label", label) for label in options.label),
+             ("--container", ",".join(options.container)), ("--dir", options.dir)]
+    return shlex.join([places.TOOL, *(str(word) for pair in named if pair[1] for word in pair)])
+
+
 def carry_out(verb, words, options):
     """On a cluster that is there. The exit status."""
     try:
@@ -543,6 +552,7 @@ def carry_out(verb, words, options):
         if verb not in ("heal", "status", "down"):
             raise
         return nothing_left(options, verb, e.folder)
+    c.tool = tool_for(options)
     try:
         other = claim.holder(c.state.path.parent) if verb != "random" else ""
         if other:

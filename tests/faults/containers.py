@@ -350,7 +350,7 @@ class Containers(Backend):
         if not path:
             self.refuse("a fault of disk or clock",
                         f"{node}'s container was started without what that needs inside; "
-                        f"`{places.TOOL} --project NAME prepare` tells how to start it with that")
+                        f"`{self.tool} prepare` tells how to start it with that")
         return Control(self.on_machine(node, path, "a fault of disk or clock"))
 
     def socket(self, node):
