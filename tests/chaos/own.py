@@ -25,7 +25,7 @@ from .nemesis import Nemesis
 from .plan import Episode, gentle
 from .progress import Progress
 from .setup import Maker
-from .watch import Watch
+from .watch import PROBE_SECONDS, Watch
 
 OURS = "holdfast-faults-"  # The groups that the clients work on begin so.
 REST_SECONDS = 90
@@ -167,6 +167,24 @@ def check_online(cluster: Any, wish: Wish) -> None:
             refuse_idle(group["name"], group["state"])
 
 
+def check_probe(cluster: Any, group: str, command: str, seconds: float) -> None:
+    """FaultError unless the probe finds the group on exactly one node. A service that is still
+    starting gets `seconds`."""
+    end = time.monotonic() + seconds
+    while True:
+        statuses = {node: cluster.inside(node, command) for node in cluster.names}
+        found = sum(status == 0 for status in statuses.values())
+        if found == 1:
+            return
+        missing = set(statuses.values()) <= {126, 127}
+        if found or missing or time.monotonic() > end:
+            said = ", ".join(f"{status} on {node}" for node, status in statuses.items())
+            raise FaultError(f"the probe of {group} must end with status 0 on one node only, but "
+                             f"before any fault it ends with {said}" +
+                             ("; the shell of the nodes cannot run its program" if missing else ""))
+        time.sleep(PROBE_SECONDS)
+
+
 def refuse_idle(group: str, state: str) -> None:
     raise FaultError(f"group {group} is {state}; it must be Online to be judged: holdfast group "
                      f"online {group}")
@@ -254,6 +272,8 @@ class Run:
             refuse_broken(self.cluster, wrong)
         sweep(self.cluster)
         groups = self.chosen()
+        for group, command in self.wish.probes.items():
+            check_probe(self.cluster, group, command, self.wish.longest_gap)
         before = self.cluster.quarantined()
         with contextlib.ExitStack() as stack:
             history = stack.enter_context(contextlib.closing(

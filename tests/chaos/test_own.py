@@ -167,6 +167,14 @@ def test_a_gap_is_measured_while_the_probe_of_the_owner_hangs(fault):
             watch.stop()
 
 
+def test_a_probe_that_is_wrong_before_any_fault_is_refused():
+    own.check_probe(Cluster(), "web", "test $NODE = a", 0)
+    for command, seconds, words in [("true", 600, "0 on a, 0 on b"), ("false", 0, "1 on a, 1 on b"),
+                                    ("no-such-program", 600, "cannot run its program")]:
+        with pytest.raises(FaultError, match=words):
+            own.check_probe(Cluster(), "web", command, seconds)
+
+
 def test_what_is_made_and_healed_is_told_and_what_was_left_out():
     told = []
     progress = Progress(told.append)
