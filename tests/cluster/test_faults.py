@@ -633,6 +633,12 @@ def test_random_refuses_a_broken_cluster_without_asking_it(cluster, capsys, monk
     assert f"n1 is {state}. Mend that first: scripts/faults --dir {cluster.dir} heal" in err
 
 
+def test_heal_names_a_node_that_was_evicted(cluster, capsys, monkeypatch):
+    monkeypatch.setattr(command, "members", lambda _: [{"name": "n1"}, {"name": "n2"}])
+    status, _, err = run(capsys, "--dir", cluster.dir, "heal")
+    assert status == 0 and "n3 stays no member" in err and "n1 stays" not in err
+
+
 def test_the_command_does_what_its_words_say(cluster, capsys):
     there = ("--dir", cluster.dir)
     for args, line in [("partition n1,n2 / n3 --one-way", "partition  n1>n3"),

@@ -283,6 +283,11 @@ def do_heal(c, words, _):
         if left:
             own.sweep(c)
     say(f"{told.one_or_more(words or ['all'], 'is', 'are')} healed in {told.listed(c.names)}")
+    known = {n["name"] for n in members(c)}
+    for node in c.names:
+        if known and node not in known:
+            warn(f"{node} stays no member, since it was evicted or has never joined; remove it, or "
+                 f"bring it back with `holdfast node join --replace`")
     if other:
         say(f"no node comes into quarantine until {other} has ended")
     for node in c.quarantined():
