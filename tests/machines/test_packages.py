@@ -66,7 +66,7 @@ def test_from_installation_to_purge(package: pathlib.Path, later: pathlib.Path) 
         n2.run("holdfast", "group", "online", "work", "--node", n1.name, "--wait")
         service, daemon = service_on(n1), daemon_of(n1)
         install(n1, later)
-        wait_for(lambda: daemon_of(n1) not in (0, daemon), "the new daemon runs")
+        assert daemon_of(n1) not in (0, daemon)
         wait_for(lambda: are_up(n1, 3), "the node is up again")
         assert service_on(n1) == service
 
@@ -83,3 +83,14 @@ def test_from_installation_to_purge(package: pathlib.Path, later: pathlib.Path) 
         for gone in ("/var/lib/holdfast", "/etc/holdfast", "/lib/systemd/system/holdfastd.service",
                      "/etc/systemd/system/multi-user.target.wants/holdfastd.service"):
             assert not owner.path(gone).exists() and not owner.path(gone).is_symlink()
+
+
+def test_an_upgrade_keeps_the_daemon_if_no_new_one_could_start(package: pathlib.Path) -> None:
+    with site(1) as (n1,):
+        install(n1, package)
+        n1.run("holdfast", "cluster", "create")
+        daemon = daemon_of(n1)
+        n1.path(CONFIG).write_text(n1.path(CONFIG).read_text() + "mistyped = 1\n")
+        done = n1.try_run("dpkg", "--install", "/root/holdfast.deb")
+        assert daemon_of(n1) == daemon
+        assert done.returncode == 0 and '"mistyped"' in done.stderr
