@@ -29,22 +29,63 @@ static const char *refusal_text(struct arena *a, const char *about, const struct
     return arena_printf(a, "%s: %s", text, detail);
 }
 
-/* Returns whether this machine is not configured as a node, and the command line names no other
- * node to ask. */
-static bool is_no_node(const struct cli *cli)
+/* Returns whether neither the command line nor the environment names a node to ask. */
+static bool asks_default_socket(const struct cli *cli)
 {
     const char *socket = cli->io->socket;
 
     return !cli_has(cli, OPTION_SOCKET) && !cli_has(cli, OPTION_CONNECT) &&
-           (socket == NULL || socket[0] == '\0') && access(CONFIG_DEFAULT, F_OK) != 0;
+           (socket == NULL || socket[0] == '\0');
 }
 
 static const char *advice_if_unreached(const struct cli *cli, uint32_t code)
 {
-    if ((code == RPC_S_SERVER_UNAVAILABLE || code == RPC_S_CALL_FAILED) && is_no_node(cli))
+    if (code != RPC_S_SERVER_UNAVAILABLE && code != RPC_S_CALL_FAILED)
+        return NULL;
+    if (!asks_default_socket(cli))
+        return error_advice(RPC_S_SERVER_UNAVAILABLE);
+    if (access(CONFIG_DEFAULT, F_OK) != 0)
         return "this machine is not a node yet: `holdfast cluster create` on the first one, then "
                "`holdfast node join HOST` on each other; --connect HOST asks a node elsewhere";
-    return code == RPC_S_CALL_FAILED ? error_advice(RPC_S_SERVER_UNAVAILABLE) : NULL;
+    return "check that holdfastd runs: `systemctl status holdfastd` tells why it has ended; "
+           "--connect HOST asks another node";
+}
+
+/* Get advice that fits the command. The table of codes has one advice for all calls; NULL takes
+ * that. */
+static const char *advice_if_refused(struct cli *cli, const struct call_outcome *o)
+{
+    const struct command *c = cli->command;
+    struct arena *a = &cli->arena;
+
+    if (c == NULL)
+        return NULL;
+    switch (o->code) {
+    case ERROR_CLUSTER_NO_QUORUM:
+        return arena_printf(a,
+                            "start nodes, or mend the network, until a majority is up; "
+                            "`holdfast cluster status --stale` names the missing nodes%s",
+                            (c->options & OPTION_BIT(STALE)) != 0
+                                ? "; `--stale` shows what this node last knew"
+                                : "");
+    case ERROR_INVALID_PARAMETER:
+        if (c->verb == NULL || (strcmp(c->noun, "resource") == 0 && c->rest == REST_SETTINGS))
+            return NULL;
+        return arena_printf(a, "holdfast %s %s --help", c->noun, c->verb);
+    case ERROR_INVALID_STATE:
+        /* Only groups and resources are ever Pending, and a cancel needs them to be. */
+        if (strcmp(c->noun, "fence") == 0)
+            return "holdfast fence list";
+        if (c->run == run_group_cancel || c->run == run_operation_cancel)
+            return "holdfast operation list";
+        return c->operand == WORD_NODE ? arena_printf(a, "holdfast why %s", cli->operand) : NULL;
+    case ERROR_RESOURCE_NOT_ONLINE:
+        return c->run == run_resource_restart
+                   ? arena_printf(a, "holdfast resource online %s", cli->operand)
+                   : NULL;
+    default:
+        return NULL;
+    }
 }
 
 int exit_status_tell(struct cli *cli, const char *about, const struct call_outcome *o)
@@ -55,7 +96,7 @@ int exit_status_tell(struct cli *cli, const char *about, const struct call_outco
         cli_report(cli, about, o->code,
                    arena_printf(a, "%s%s", refusal_text(a, about, o),
                                 suggest_after(cli, about, o->code, o->message)),
-                   NULL);
+                   advice_if_refused(cli, o));
         return o->code == ERROR_TIMEOUT ? CLI_TIMED_OUT : CLI_FAILED;
     }
     if (o->maybe_done || o->code == ERROR_TIMEOUT) {

@@ -113,3 +113,29 @@ Test(report, what_a_node_says_is_put_behind_what_the_code_means)
         fake_stop(f);
     }
 }
+
+Test(report, the_advice_fits_the_command)
+{
+    struct {
+        const char *refusal[2], *words[5], *advice;
+    } cases[] = {
+        {{"5925"}, {"group", "offline", "g"}, "status --stale` names the missing nodes\n"},
+        {{"5925"}, {"group", "list"}, "`--stale` shows what this node last knew\n"},
+        {{"87"}, {"group", "set", "g", "X=1"}, "try: holdfast group set --help\n"},
+        {{"87"}, {"resource", "set", "r", "X=1"}, "`holdfast type show TYPE`"},
+        {{"5023"}, {"fence", "confirm", "n1"}, "try: holdfast fence list\n"},
+        {{"5023"}, {"group", "cancel", "g"}, "try: holdfast operation list\n"},
+        {{"5023"}, {"node", "evict", "n1"}, "try: holdfast why n1\n"},
+        {{"5023"}, {"group", "offline", "g"}, "no longer reads Pending\n"},
+        {{"5004"}, {"resource", "restart", "r"}, "try: holdfast resource online r\n"},
+    };
+
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        struct fake *f = fake_start(refuse_as_told, cases[i].refusal);
+        struct run r = run_words(f, cases[i].words);
+
+        cr_expect(strstr(r.err, cases[i].advice), "%s", r.err);
+        run_release(&r);
+        fake_stop(f);
+    }
+}

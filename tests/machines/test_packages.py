@@ -94,3 +94,5 @@ def test_an_upgrade_keeps_the_daemon_if_no_new_one_could_start(package: pathlib.
         done = n1.try_run("dpkg", "--install", "/root/holdfast.deb")
         assert daemon_of(n1) == daemon
         assert done.returncode == 0 and '"mistyped"' in done.stderr
+        n1.run("systemctl", "stop", "holdfastd")
+        assert "systemctl status holdfastd" in n1.try_run("holdfast", "cluster", "status").stderr
