@@ -114,8 +114,18 @@ static int ask(struct cli *cli, const char *name)
     line[strcspn(line, "\r\n")] = '\0';
     if (strcmp(line, name) == 0)
         return CLI_DONE;
-    cli_report(cli, "the cluster", ERROR_CANCELLED, "that is not its name: nothing was done", "");
+    cli_report(cli, "the cluster", ERROR_CANCELLED, "that is not its name: nothing was done",
+               arena_printf(&cli->arena, "type %s; in a script, give --yes",
+                            text_clean(&cli->arena, name, strlen(name))));
     return CLI_FAILED;
+}
+
+/* Returns whether the node refuses to recover even with --force. */
+static bool is_ruled_out(const struct value *survey)
+{
+    const struct value *refusal = value_get_map(survey, "refusal");
+
+    return refusal != NULL && !flag_of(refusal, "forcible");
 }
 
 /* Report why the node refuses to recover. With --force, some reasons do not count. */
@@ -225,7 +235,7 @@ int run_cluster_recover(struct cli *cli)
     if (status != CLI_DONE)
         return status;
     uint64_t epoch = number_of(survey, "epoch") + 1;
-    if (!cli_has(cli, OPTION_JSON))
+    if (!cli_has(cli, OPTION_JSON) && !is_ruled_out(survey))
         show_survey(cli, survey, epoch);
     status = judge(cli, survey);
     if (status != CLI_DONE)

@@ -139,3 +139,32 @@ Test(report, the_advice_fits_the_command)
         fake_stop(f);
     }
 }
+
+static void answer_json(const struct fake_request *request, struct fake_answer *answer, void *data)
+{
+    (void)request;
+    answer->json = data;
+}
+
+Test(report, a_recovery_that_is_ruled_out_shows_no_plan)
+{
+    char survey[] = "{\"members\":[],\"refusal\":{\"code\":5023,\"text\":\"has a leader\"}}";
+    struct fake *f = fake_start(answer_json, survey);
+    struct run r = RUN(f, "cluster", "recover");
+
+    cr_expect(strstr(r.err, "has a leader"), "%s", r.err);
+    cr_expect_str_empty(r.out);
+    run_release(&r);
+    fake_stop(f);
+}
+
+Test(report, a_recovery_that_is_not_confirmed_says_how_to_confirm)
+{
+    char survey[] = "{\"members\":[],\"name\":\"demo\"}";
+    struct fake *f = fake_start(answer_json, survey);
+    struct run r = RUN(f, "cluster", "recover");
+
+    cr_expect(strstr(r.err, "type demo; in a script, give --yes"), "%s", r.err);
+    run_release(&r);
+    fake_stop(f);
+}
