@@ -274,8 +274,11 @@ static int end_badly(const struct wait *w, struct arena *a, const struct value *
     uint32_t code = 0;
     const char *failures = list_failures(a, object, &code);
     const char *asked = change->want[0] == '\0' ? "moved" : change->want;
+    const struct value *resources = value_get_array(object, "resources");
     const char *message;
 
+    if (resources != NULL && resources->len == 0 && strcmp(change->want, "Online") == 0)
+        failures = "it has no resources";
     if (failures[0] == '\0') {
         failures = text_failure(a, object);
         value_get_u32(object, "code", &code);

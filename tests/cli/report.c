@@ -168,3 +168,14 @@ Test(report, a_recovery_that_is_not_confirmed_says_how_to_confirm)
     run_release(&r);
     fake_stop(f);
 }
+
+Test(report, an_empty_group_says_why_it_is_not_online)
+{
+    char group[] = "{\"name\":\"g\",\"state\":\"Offline\",\"owner\":\"n1\",\"resources\":[]}";
+    struct fake *f = fake_start(answer_json, group);
+    struct run r = RUN(f, "group", "online", "g", "--wait", "--timeout", "10");
+
+    cr_expect(strstr(r.err, "not Online: it has no resources"), "%s", r.err);
+    run_release(&r);
+    fake_stop(f);
+}
