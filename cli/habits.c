@@ -20,6 +20,7 @@ static const struct {
 struct found {
     const char *list; /* "`holdfast group online` or `holdfast resource online`" */
     unsigned count;
+    bool drains; /* The typed verb moves groups away, which a pause alone does not. */
 };
 
 static void find_verb(struct arena *a, const char *noun, const char *verb, struct found *f)
@@ -36,14 +37,15 @@ static void find_verb(struct arena *a, const char *noun, const char *verb, struc
                           : strcmp(c->noun, "what-if") == 0 || strcmp(c->noun, "wait") == 0))
             continue;
         if (f->count++ < NAMED_MAX)
-            f->list = arena_printf(a, "%s%s`holdfast %s %s`", f->list, f->count > 1 ? " or " : "",
-                                   c->noun, c->verb);
+            f->list = arena_printf(a, "%s%s`holdfast %s %s%s`", f->list, f->count > 1 ? " or " : "",
+                                   c->noun, c->verb, f->drains ? " --drain" : "");
     }
 }
 
 const char *habit_text(struct arena *a, const char *noun, const char *word)
 {
-    struct found f = {.list = ""};
+    struct found f = {.list = "",
+                      .drains = strcmp(word, "drain") == 0 || strcmp(word, "standby") == 0};
 
     find_verb(a, noun, word, &f);
     for (size_t i = 0; i < sizeof habits / sizeof habits[0] && f.count == 0; i++)

@@ -167,6 +167,19 @@ static const char *command_words(struct cli *cli)
                : arena_printf(&cli->arena, "%s %s", cli->command->noun, cli->command->verb);
 }
 
+/* Get a hint for a misplaced name, which is most likely meant for an option: `group move web n2`.
+ */
+static const char *option_meant(struct cli *cli, const char *name)
+{
+    static const enum option_id named[] = {OPTION_TO, OPTION_NODE, OPTION_TARGET};
+
+    for (size_t i = 0; i < sizeof named / sizeof named[0]; i++)
+        if (cli->options[named[i]] == NULL && (cli->command->options & option_bit(named[i])) != 0)
+            return arena_printf(&cli->arena, "; did you mean --%s %s?", option_specs[named[i]].name,
+                                name);
+    return "";
+}
+
 static int check_options(struct cli *cli)
 {
     const char *words = command_words(cli);
@@ -174,7 +187,10 @@ static int check_options(struct cli *cli)
     for (unsigned id = 0; id < OPTION_COUNT; id++) {
         const struct option_spec *o = &option_specs[id];
         if (cli->options[id] != NULL && !o->everywhere && !(cli->command->options & option_bit(id)))
-            return cli_usage(cli, "`%s` has no option --%s", words, o->name);
+            return cli_usage(cli, "`%s` has no option --%s%s", words, o->name,
+                             id == OPTION_TO || id == OPTION_NODE || id == OPTION_TARGET
+                                 ? option_meant(cli, cli->options[id])
+                                 : "");
         if (cli->options[id] == NULL && (cli->command->needed & option_bit(id)))
             return cli_usage(cli, "`%s` needs --%s %s", words, o->name, o->argument);
         if (cli->options[id] != NULL && cli->options[id][0] == '\0' && o->argument != NULL &&
@@ -182,18 +198,6 @@ static int check_options(struct cli *cli)
             return cli_usage(cli, "--%s is empty: it needs a value: %s", o->name, o->argument);
     }
     return CLI_DONE;
-}
-
-/* Get a hint for a second name, which is most likely meant for an option: `group move web n2`. */
-static const char *option_meant(struct cli *cli)
-{
-    static const enum option_id named[] = {OPTION_TO, OPTION_NODE, OPTION_TARGET};
-
-    for (size_t i = 0; i < sizeof named / sizeof named[0]; i++)
-        if (cli->options[named[i]] == NULL && (cli->command->options & option_bit(named[i])) != 0)
-            return arena_printf(&cli->arena, "; did you mean --%s %s?", option_specs[named[i]].name,
-                                cli->rest[0]);
-    return "";
 }
 
 /* Check the operand: NAME, or GROUP/NAME with both parts where the group is needed. */
@@ -216,7 +220,7 @@ static int check_operand(struct cli *cli)
         return cli_usage(cli, "`%s` needs %s", command_words(cli), what);
     if (command->rest == REST_NONE && cli->rest_count > 0)
         return cli_usage(cli, "`%s` is too much after `%s`%s", cli->rest[0], cli->operand,
-                         option_meant(cli));
+                         option_meant(cli, cli->rest[0]));
     if (command->rest == REST_NODE && cli->rest_count > 1)
         return cli_usage(cli, "`%s` is too much after `%s`", cli->rest[1], cli->rest[0]);
     if (command->rest == REST_SWITCH &&

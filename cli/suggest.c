@@ -164,12 +164,28 @@ static const char *text_renaming(const struct cli *cli, const char *word)
     return "";
 }
 
+/* Get a hint if `word`, which names no group, names a resource, or the other way round; else "". */
+static const char *text_other_kind(struct cli *cli, uint32_t code, const char *word)
+{
+    struct nearest n = {.word = word};
+    const struct candidates c = {.cli = cli, .prefix = "", .take = nearest_take, .data = &n};
+    bool is_group = code == ERROR_RESOURCE_NOT_FOUND;
+
+    if (!is_group && code != ERROR_GROUP_NOT_FOUND)
+        return "";
+    candidates_of_kind(&c, is_group ? WORD_GROUP : WORD_RESOURCE);
+    if (n.word[0] != '\0') /* nearest_take() empties a word that exists. */
+        return "";
+    return arena_printf(&cli->arena, "; %s is a %s", word, is_group ? "group" : "resource");
+}
+
 const char *suggest_after(struct cli *cli, const char *about, uint32_t code, const char *detail)
 {
     struct nearest n = {.word = wrong_word(&cli->arena, about, code, detail)};
     const struct candidates c = {.cli = cli, .prefix = "", .take = nearest_take, .data = &n};
     uint64_t deadline_ms = cli->deadline_ms;
     unsigned timeout_ms = cli->timeout_ms;
+    const char *other_kind;
 
     if (cli->quiet || cli->command == NULL || n.word[0] == '\0')
         return "";
@@ -178,8 +194,9 @@ const char *suggest_after(struct cli *cli, const char *about, uint32_t code, con
         return text_renaming(cli, n.word);
     cli->quiet = true;
     take_all(&c, code, detail);
+    other_kind = n.word[0] == '\0' ? "" : text_other_kind(cli, code, n.word);
     cli->quiet = false;
     cli->deadline_ms = deadline_ms;
     cli->timeout_ms = timeout_ms;
-    return nearest_text(&cli->arena, &n);
+    return other_kind[0] != '\0' ? other_kind : nearest_text(&cli->arena, &n);
 }

@@ -113,3 +113,34 @@ Test(suggest, a_name_that_is_no_property_is_changed_elsewhere)
     run_release(&r);
     fake_stop(f);
 }
+
+static void know_no_name(const struct fake_request *request, struct fake_answer *answer, void *data)
+{
+    if (strstr(request->method, ".list") != NULL)
+        cluster_answers(request, answer, data);
+    else
+        answer->code = strstr(request->method, "group.") != NULL ? 5013 : 5007;
+}
+
+Test(suggest, a_word_of_another_command_is_recognized)
+{
+    static const struct {
+        const char *words[6], *hint;
+    } cases[] = {
+        {{"node", "drain", "n1"}, "`holdfast node pause --drain`?"},
+        {{"node", "standby", "n1"}, "`holdfast node pause --drain`?"},
+        {{"group", "move", "g", "--node", "n2"}, "did you mean --to n2?"},
+        {{"group", "online", "g", "--to", "n2"}, "did you mean --node n2?"},
+        {{"group", "show", "db"}, "; db is a resource"},
+        {{"resource", "show", "DemoGroup"}, "; DemoGroup is a group"},
+    };
+    struct fake *f = fake_start(know_no_name, NULL);
+
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        struct run r = run_words(f, cases[i].words);
+
+        cr_expect(strstr(r.err, cases[i].hint), "%s", r.err);
+        run_release(&r);
+    }
+    fake_stop(f);
+}
