@@ -46,6 +46,7 @@ Test(replay, moments_are_indexes_times_or_so_long_ago, .init = in_prague)
     expect_time("-250ms", NOW_MS - 250);
     expect_time("-90s", NOW_MS - 90000);
     expect_time("-10m", NOW_MS - 600000);
+    expect_time("-10min", NOW_MS - 600000);
     expect_time("-2h", NOW_MS - 7200000);
     expect_time("-3d", NOW_MS - 3 * 86400000ull);
 }
