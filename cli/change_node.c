@@ -86,8 +86,8 @@ static int drain_ended(const struct drain *d)
 
     if (strcmp(drain, "completed") != 0) {
         cli_report(cli, d->about, ERROR_OPERATION_ABORTED,
-                   arena_printf(a, "the drain ended after %s: %s; it owns %s groups", elapsed,
-                                drain, text_field(a, d->node, "groups")),
+                   arena_printf(a, "the drain ended after %s: %s; it owns %s", elapsed, drain,
+                                text_group_count(a, d->node)),
                    arena_printf(a, "holdfast why %s", cli->operand));
         return CLI_FAILED;
     }

@@ -34,6 +34,8 @@ const char *text_time(struct arena *a, uint64_t stamp_ms);
 const char *text_value(struct arena *a, const struct value *v);
 /* Get text_value() of the value that map `v` has under `key`. */
 const char *text_field(struct arena *a, const struct value *v, const char *key);
+/* Get "1 group" or "3 groups" from the field `groups` of `v`. */
+const char *text_group_count(struct arena *a, const struct value *v);
 /* Returns whether `text`, from text_value() or text_field(), tells anything: not "-" or "". */
 bool text_is_known(const char *text);
 /* Get how long ago the time stamp `since_ms` in `v` is: "12 s ago"; "-" if there is none. */

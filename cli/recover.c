@@ -81,9 +81,9 @@ static void show_survey(const struct cli *cli, const struct value *survey, uint6
             text_field(a, survey, "node"), (unsigned long long)epoch);
     fprintf(out, "the log here ends with entry %llu of term %s\n", (unsigned long long)last,
             text_field(a, survey, "last_term"));
-    fprintf(out, "the last command in it is %s, of %s (%s), with %s groups\n",
+    fprintf(out, "the last command in it is %s, of %s (%s), with %s\n",
             text_field(a, survey, "index"), text_time(a, stamp_ms),
-            text_ago(a, clock_wall_ms(), stamp_ms), text_field(a, survey, "groups"));
+            text_ago(a, clock_wall_ms(), stamp_ms), text_group_count(a, survey));
     if (last > known)
         fprintf(out, "%llu entries of it are not known to be committed: they are kept, and count\n",
                 (unsigned long long)(last - known));

@@ -285,3 +285,10 @@ const char *text_persistent(struct arena *a, const struct value *v)
         return p->boolean ? "Online" : "Offline";
     return text_value(a, p);
 }
+
+const char *text_group_count(struct arena *a, const struct value *v)
+{
+    const char *count = text_field(a, v, "groups");
+
+    return arena_printf(a, "%s group%s", count, strcmp(count, "1") == 0 ? "" : "s");
+}

@@ -93,10 +93,10 @@ static void tell_node_status(const struct story *s, const struct value *node)
     if (value_is_true(node, "paused"))
         fputs("It receives no groups until it is resumed.\n", s->out);
     if (text_is_known(drain) && strcmp(drain, "not-initiated") != 0)
-        fprintf(s->out, "Its drain is %s%s; it owns %s groups.\n",
+        fprintf(s->out, "Its drain is %s%s; it owns %s.\n",
                 strcmp(drain, "in-progress") == 0 ? "under way" : drain,
                 strcmp(drain, "failed") == 0 ? ": some groups could not move away" : "",
-                text_field(s->a, node, "groups"));
+                text_group_count(s->a, node));
     if (value_is_true(node, "leaving"))
         fputs("It is about to stop: its groups move away.\n", s->out);
     if (value_has_str(status, "isolated"))

@@ -527,7 +527,7 @@ Test(policy, why_of_a_node_tells_its_drain_and_its_groups)
                                         "by command 7 (node-pause) at ",
                                         "It receives no groups until it is resumed.\n",
                                         "Its drain is failed: some groups could not move away; it "
-                                        "owns 1 groups.\n",
+                                        "owns 1 group.\n",
                                         "It left 4 times, and is in quarantine: that ends in 60 s",
                                         ", or by `holdfast node resume n1`.\n",
                                         "  web    Online  n1  -\n",
