@@ -84,8 +84,8 @@ struct guard {
     raft_index counted;                    /* up to this entry. */
     size_t turn_written;                   /* Bytes of entries appended in this turn. */
     struct later commit;
-    struct raft_configuration former; /* Configuration before the change being received, */
-    raft_index former_index;          /* and its entry; 0: none. */
+    struct raft_configuration former;        /* Configuration before the change being received, */
+    raft_index former_index;                 /* and its entry; 0: none. */
     struct delayed *delayed, **delayed_tail; /* Oldest first. */
     struct delayed *early; /* Newest snapshot that the leader sent while this node took one. */
     struct guard *next;

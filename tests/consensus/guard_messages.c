@@ -78,6 +78,39 @@ Test(guard_messages, a_refusal_in_a_pre_vote_tells_of_a_later_term)
     fake_close(&f);
 }
 
+static void on_count(struct raft_io *io, struct raft_message *m)
+{
+    (void)io;
+    (void)m;
+    received++;
+}
+
+static void on_io_closed(struct raft_io *io)
+{
+    (void)io;
+}
+
+Test(guard_messages, only_a_candidate_that_is_not_closing_hears_of_a_granted_pre_vote)
+{
+    struct raft_message m = {
+        .type = RAFT_REQUEST_VOTE_RESULT,
+        .request_vote_result = {.term = 6, .vote_granted = true, .pre_vote = true}};
+    struct fake f;
+
+    fake_open(&f);
+    f.io.start(&f.io, 10, NULL, on_count);
+    f.raft.state = RAFT_FOLLOWER;
+    f.recv(&f.io, &m);
+    cr_assert_eq(received, 0);
+    f.raft.state = RAFT_CANDIDATE;
+    f.recv(&f.io, &m);
+    cr_assert_eq(received, 1);
+    f.io.close(&f.io, on_io_closed);
+    f.recv(&f.io, &m);
+    cr_assert_eq(received, 1);
+    fake_close(&f);
+}
+
 static int role_seen;
 
 static void on_request(struct raft_io *io, struct raft_message *m)
