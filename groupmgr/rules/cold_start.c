@@ -1,9 +1,11 @@
 #include "groupmgr/rules/cold_start.h"
 
+#include "groupmgr/rules/failure.h"
 #include "groupmgr/rules/rescue.h"
 #include "groupmgr/state/digest.h"
 #include "groupmgr/state/level.h"
 #include "groupmgr/state/predicates.h"
+#include "groupmgr/state/waiting.h"
 
 /* ------------------------------------------------------------ the beginning */
 
@@ -50,8 +52,7 @@ void cold_start_begin(struct cluster *c)
     c->cold_start_index = hosts_up(c) > 1 ? c->index : 0;
     DL_FOREACH(c->groups, g)
     {
-        /* Groups of a host that is presumed down are held when its life ends. */
-        if (!node_is_up(g->owner) || !host_is_presumed_down(c, g->owner))
+        if (!group_awaits_hold(c, g) || group_is_parked(g))
             cold_start_hold(c, g);
     }
 }
@@ -59,6 +60,11 @@ void cold_start_begin(struct cluster *c)
 bool host_is_presumed_down(const struct cluster *c, const struct node_record *n)
 {
     return !n->node.witness && n->node.incarnation < c->cold_start_index;
+}
+
+bool group_awaits_hold(const struct cluster *c, const struct group_record *g)
+{
+    return node_is_up(g->owner) && host_is_presumed_down(c, g->owner);
 }
 
 void cold_start_note_lease(struct cluster *c, const struct node_record *n)
@@ -72,6 +78,8 @@ void cold_start_note_lease(struct cluster *c, const struct node_record *n)
     c->cold_start_index = 0;
     timer_set(c, &c->forming, 0);
     forming_due(c);
+    queue_wake(c);
+    failures_look_elsewhere(c);
 }
 
 /* ------------------------------------------------------ the wait for owners */

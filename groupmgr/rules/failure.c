@@ -1,6 +1,7 @@
 #include "groupmgr/rules/failure.h"
 
 #include "groupmgr/rules/auto_start.h"
+#include "groupmgr/rules/cold_start.h"
 #include "groupmgr/rules/dependency_order.h"
 #include "groupmgr/rules/placement.h"
 #include "groupmgr/rules/transfer.h"
@@ -319,7 +320,8 @@ void failures_look_elsewhere(struct cluster *c)
     if (c->level < LOOK_AGAIN_LEVEL || c->failed_count == 0)
         return;
     DL_FOREACH_SAFE(c->groups, g, next)
-    if (g->group.state == GROUP_FAILED && node_is_up(g->owner) && group_rests(g))
+    if (g->group.state == GROUP_FAILED && node_is_up(g->owner) && group_rests(g) &&
+        !group_awaits_hold(c, g))
         group_look_elsewhere(c, g);
 }
 

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "groupmgr/rules/cold_start.h"
 #include "groupmgr/rules/dependency_order.h"
 #include "groupmgr/rules/preempt.h"
 #include "groupmgr/rules/target.h"
@@ -225,7 +226,7 @@ void queue_run(struct cluster *c)
     groups = queue_sorted(c, &count);
     /* A group that begins may take room that the next one waits for, so settle it first. */
     for (unsigned i = 0; i < count; i++)
-        if (queue_try(c, groups[i]))
+        if (!group_awaits_hold(c, groups[i]) && queue_try(c, groups[i]))
             group_settle(c, groups[i]);
     free(groups);
 }
