@@ -7,7 +7,7 @@
 #include <stdint.h>
 
 #include "base/value.h"
-#include "clusapi/call.h"
+#include "clusapi/call_encode.h"
 #include "clusapi/route.h"
 #include "net/client.h"
 

@@ -8,7 +8,7 @@
 
 #include "base/error.h" /* Before windows.h, whose macros have the same names. */
 #include "base/value.h"
-#include "clusapi/call.h"
+#include "clusapi/call_encode.h"
 #include "clusapi/handle.h"
 
 #include <windows.h>

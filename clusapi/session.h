@@ -9,7 +9,7 @@
 #include <stdint.h>
 
 #include "base/value.h"
-#include "clusapi/call.h"
+#include "clusapi/call_encode.h"
 #include "net/address.h"
 
 /* Default time for trying a call. HOLDFAST_TIMEOUT_MS in the environment changes it for sessions

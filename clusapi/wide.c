@@ -7,7 +7,7 @@
 #include "base/error.h"
 #include "base/proplist.h"
 #include "base/proplist_text.h"
-#include "clusapi/call.h"
+#include "clusapi/call_encode.h"
 
 uint32_t wide_to_utf8(const wchar_t *text, size_t bytes_max, struct arena *a, const char **ret)
 {

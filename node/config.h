@@ -82,7 +82,7 @@ enum { ROUND_TRIPS_MS = 50 }; /* Time for disks and messages: votes, the first e
  *
  * The longest time that a punctual node may go without a renewal is the sum of:
  * - a pulse and a half, since the last accepted renewal was sent up to that long before the leader
- *   died (lead.c, is_late());
+ *   died (lead_leases.c, is_late());
  * - 3 T, with T for election_ms: up to 2 T until the others notice the leader's death, up to T/4
  *   for a pre-vote round that fails, up to 3T/4 for a round of votes (consensus/election_round.h);
  * - three heartbeats, since raft checks the time once a heartbeat, so each of those three steps may

@@ -1,5 +1,5 @@
 /* Shared by daemon.c, which makes all parts, and the files with their callbacks: daemon_peers.c,
- * daemon_state.c, daemon_lease.c and evicted.c. */
+ * daemon_state.c, daemon_monitor.c and evicted.c. */
 #ifndef HOLDFAST_NODE_DAEMON_PRIVATE_H
 #define HOLDFAST_NODE_DAEMON_PRIVATE_H
 

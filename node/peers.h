@@ -8,7 +8,7 @@
  *   peer.log       {term, index, leader, waiting}: where its log ends, and marks_is_waiting()
  *   peer.agent     nil: this node has that fence agent, and can use it
  *   peer.mark, peer.watchdog, peer.output, peer.trouble: see node/marks.h, node/api/watchdog.c,
- *                  node/api/output.c and node/exposure.h
+ *                  node/api/resource_logs.c and node/exposure.h
  *
  * Notifications: peer.renew, and peer.renewed if that was accepted; peer.digest, the digest of the
  * sender's copy of the state; peer.reached (node/marks.h), peer.exposed (node/exposure.h),

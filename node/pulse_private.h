@@ -1,5 +1,6 @@
-/* Shared only by pulse.c (this node's own lease and membership), lease_length.c, told.c, and lead.c
- * (the leader's work). A *life* of a node is one incarnation: from its NODE_UP to its NODE_DOWN. */
+/* Shared only by pulse.c (this node's own lease and membership), lease_length.c, lease_told.c, and
+ * lead_leases.c (the leader's work). A *life* of a node is one incarnation: from its NODE_UP to its
+ * NODE_DOWN. */
 #ifndef HOLDFAST_NODE_PULSE_PRIVATE_H
 #define HOLDFAST_NODE_PULSE_PRIVATE_H
 
@@ -161,12 +162,12 @@ void lease_length_log(const struct pulse *p);
 unsigned lease_length_pulse_ms(const struct pulse *p);
 unsigned lease_length_guard_ms(const struct pulse *p, uint32_t lease_ms);
 
-/* -------------------------------------------------------------------- told.c */
+/* -------------------------------------------------------------------- lease_told.c */
 
 /* Get the flags (enum renewal_flags) of a renewal that is sent now. */
 uint32_t renewal_flags_now(struct pulse *p, uint64_t now);
 
-/* -------------------------------------------------------------------- lead.c */
+/* -------------------------------------------------------------------- lead_leases.c */
 
 /* Take a renewal for the next pulse. A late one must not wait for that, since its node's lease may
  * be running out: then a pulse is proposed at once.

@@ -17,7 +17,7 @@ void serve_resources(const struct request *r);
 void serve_digest(const struct request *r); /* digest.c */
 void serve_past(const struct request *r);   /* past.c */
 void serve_whatif(const struct request *r); /* whatif.c */
-void serve_logs(const struct request *r);   /* output.c */
+void serve_logs(const struct request *r);   /* resource_logs.c */
 void serve_survey(const struct request *r); /* recover.c */
 void serve_recover(const struct request *r);
 
@@ -36,7 +36,7 @@ void serve_trouble(const struct request *r);
 void serve_log_end(const struct request *r);
 void serve_agent(const struct request *r);    /* fence.c */
 void serve_watchdog(const struct request *r); /* watchdog.c */
-void serve_output(const struct request *r);   /* output.c */
+void serve_output(const struct request *r);   /* resource_logs.c */
 
 /* Notifications of other nodes (peer.c): nothing is answered. */
 void hear_reached(const struct request *r);

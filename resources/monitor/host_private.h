@@ -1,4 +1,4 @@
-/* Shared by host.c (the table, orders, reports, the loop) and host_lease.c (what may run,
+/* Shared by host.c (the table, orders, reports, the loop) and lease_expiry.c (what may run,
  * and its end) only. */
 #ifndef HOLDFAST_RESOURCES_HOST_PRIVATE_H
 #define HOLDFAST_RESOURCES_HOST_PRIVATE_H

@@ -196,7 +196,7 @@ void oracle_judge_death(const struct cluster *c, const struct command *cmd, uint
         due = since.led_anew_ns[m->id] + patience;
     if (since.woke_ns > gone && due < since.woke_ns + patience)
         due = since.woke_ns + patience;
-    /* And it listens for a while before it takes anybody for gone (node/lead.c). */
+    /* And it listens for a while before it takes anybody for gone (node/lead_leases.c). */
     uint64_t listened =
         since.lead_ns + 2 * (uint64_t)leader->machine->config->timing.election_ms * MS;
     if (due < listened)

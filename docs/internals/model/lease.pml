@@ -37,7 +37,7 @@
 #define LAST(n) (LENGTH(n, lease_of[n]) + DRIFT)
 #define OVER (LEASE + LONGER + DRIFT + 1)
 
-/* lead.c, propose_deaths(): `now - heard > patience`, on the fastest clock. */
+/* lead_leases.c, propose_deaths(): `now - heard > patience`, on the fastest clock. */
 #ifdef WEAK_NO_DRIFT
 #define PATIENCE(n) (LENGTH(n, incarnation[n]) + 1)
 #else
@@ -549,7 +549,7 @@ proctype node(byte n)
 #endif
         settle(n) }
 
-    /* -------------------------------------------------------- leading: lead.c */
+    /* -------------------------------------------------------- leading: lead_leases.c */
 #ifdef WEAK_NEW_LEADER
     :: d_step { !untimed ->
         printf("another node leads\n");

@@ -1,4 +1,4 @@
-#include "clusapi/call.h"
+#include "clusapi/call_encode.h"
 
 #include "net/msgpack.h"
 

@@ -1,6 +1,6 @@
 /* Calls of the server's API (docs/api.md) as this library makes them. */
-#ifndef HOLDFAST_CLUSAPI_CALL_H
-#define HOLDFAST_CLUSAPI_CALL_H
+#ifndef HOLDFAST_CLUSAPI_CALL_ENCODE_H
+#define HOLDFAST_CLUSAPI_CALL_ENCODE_H
 
 #include <stdbool.h>
 #include <stddef.h>
