@@ -146,7 +146,11 @@ static bool attempt(struct cli *cli, const struct call *call, struct once *once,
     if (outcome->code == 0 || outcome->from_node)
         return true;
     cli_disconnect(cli);
-    return outcome->code == ERROR_TIMEOUT;
+    if (outcome->code == ERROR_TIMEOUT)
+        return true;
+    /* Go on with the next node: a published port accepts connections even without a daemon. */
+    cli->asked = (cli->asked + 1) % cli->addresses.count;
+    return false;
 }
 
 /* Returns whether to repeat a read because the node could not answer at that moment. */
@@ -199,6 +203,8 @@ static unsigned attempt_ms(const struct cli *cli, const struct call *call, unsig
 
     if (cli->addresses.count == 1 || takes_long(call))
         return left_ms;
+    if (attempts < cli->addresses.count) /* Leave time for the nodes that were not asked yet. */
+        left_ms /= cli->addresses.count - attempts;
     return left_ms < most_ms ? left_ms : most_ms;
 }
 

@@ -10,7 +10,8 @@
 #include "groupmgr/names.h"
 #include "net/client.h"
 
-enum { NOTIFICATION_WAIT_MS = 60000 };
+/* After so long without an event, a follower with several addresses checks its node. */
+enum { NOTIFICATION_WAIT_MS = 3000 };
 
 /* "2026-01-31 12:00:00.123  group DemoGroup  Online -> Pending on n1  a client asked" */
 void show_event(const struct cli *cli, struct arena *a, const struct value *event)
@@ -109,15 +110,16 @@ static unsigned patience_ms(const struct cli *cli)
     return cli->deadline_ms > now_ms ? (unsigned)(cli->deadline_ms - now_ms) : 0;
 }
 
-/* Print events as they arrive. Returns true once the connection breaks, false once --timeout is
- * over. All events of one command have its index. So an event is new if its index is above the
- * *since with which this was called, even if it is not above the last one printed. */
+/* Print events as they arrive. Returns true once the connection breaks or its node is to be
+ * checked, false once --timeout is over. All events of one command have its index. So an event is
+ * new if its index is above the *since with which this was called, even if it is not above the last
+ * one printed. */
 static bool follow_connection(struct cli *cli, uint64_t *since)
 {
     const uint64_t seen = *since;
     uint32_t code = 0;
 
-    while (code == 0 || code == ERROR_TIMEOUT) {
+    while (code == 0 || (code == ERROR_TIMEOUT && cli->addresses.count == 1)) {
         const struct value *event = NULL;
         const char *method = "";
         struct arena a = {0};
@@ -136,7 +138,26 @@ static bool follow_connection(struct cli *cli, uint64_t *since)
         arena_release(&a);
     }
     cli_disconnect(cli);
-    return true;
+    return patience_ms(cli) > 0;
+}
+
+/* Connect to a node that has a quorum, if there is one: a node that is cut off accepts a follower,
+ * and has nothing to tell. Only a read needs a quorum. */
+static void seek_quorum(struct cli *cli)
+{
+    const struct value *answer;
+    bool quiet = cli->quiet;
+    struct arena a = {0};
+    struct call call;
+
+    if (cli->addresses.count == 1 || cli_has(cli, OPTION_STALE))
+        return;
+    call_init(&call, "events.list", false);
+    call_uint(&call, "limit", 1);
+    cli->quiet = true;
+    cli_call(cli, &call, NULL, &a, &answer);
+    cli->quiet = quiet;
+    arena_release(&a);
 }
 
 /* Follow events. If the connection breaks, ask again until --timeout is over or, without it, for as
@@ -155,6 +176,7 @@ static int follow(struct cli *cli, uint64_t since)
             return CLI_TIMED_OUT;
         }
         nanosleep(&pause, NULL);
+        seek_quorum(cli);
     }
     return status;
 }

@@ -160,7 +160,7 @@ uint32_t connection_call(struct connection *c, const struct call *call, unsigned
 {
     uint64_t deadline_ms = clock_boot_ms() + timeout_ms;
     uint64_t backoff_ms = BACKOFF_MS_MIN;
-    unsigned left_ms = timeout_ms;
+    unsigned left_ms = timeout_ms - timeout_ms / 2; /* Leave half for another node. */
     struct once once = {0};
 
     c->seq += call->changing;
@@ -171,8 +171,10 @@ uint32_t connection_call(struct connection *c, const struct call *call, unsigned
         if (!is_transient(code) && c->client != NULL)
             return code;
         uint64_t now_ms = clock_boot_ms();
-        if (now_ms >= deadline_ms || once_is_over(&once, code))
+        if (now_ms >= deadline_ms || once_is_over(&once, code)) {
+            connection_turn(c, &backoff_ms, 0); /* The next call begins with another node. */
             return once_give_up(&once, code);
+        }
         left_ms = (unsigned)(deadline_ms - now_ms);
         /* If a connection that was open broke, the daemon may only have been restarted: try
          * the same node again. */

@@ -2,12 +2,17 @@
 
 import contextlib
 import ctypes
+import re
+import select
 import socket
+import socketserver
 import subprocess
+import threading
 import time
 
 import pytest
 from harness import BIN, Cluster, wait_for
+from test_faults import cluster_of
 
 ERROR_IO_PENDING = 997
 ONLINE, OFFLINE = 0, 1
@@ -113,3 +118,30 @@ def test_a_program_goes_on_through_the_death_of_any_node(clusapi):
             c.script("start", node)
         clusapi.CloseClusterGroup(group)
         clusapi.CloseCluster(cluster)
+
+
+def test_one_that_accepts_and_hangs_up_is_passed_over():
+    """So does the published port of a container whose daemon does not run."""
+    with Cluster(1) as c, \
+            socketserver.TCPServer(("127.0.0.1", 0), socketserver.BaseRequestHandler) as port:
+        threading.Thread(target=port.serve_forever, daemon=True).start()
+        done = command(f"127.0.0.1:{port.server_address[1]},{addresses(c)}", "group", "create", "g")
+        port.shutdown()
+        assert done.returncode == 0, done.stderr
+
+
+def test_clients_leave_a_node_that_is_cut_off(clusapi, monkeypatch):
+    monkeypatch.setenv("HOLDFAST_TIMEOUT_MS", "4000")
+    with cluster_of("loopback") as c:
+        where = ",".join(re.search(r"listen = (.*)", (c.dir / n / "holdfast.conf").read_text())[1]
+                         for n in c.names)
+        handle = clusapi.OpenCluster(where)
+        assert handle
+        with subprocess.Popen([BIN / "holdfast", "--connect", where, "events", "--follow",
+                               "--timeout", "40"], stdout=subprocess.PIPE, text=True) as follower:
+            select.select([follower.stdout], [], [])
+            c.partition(["n1"])
+            assert command(where.partition(",")[2], "group", "create", "during").returncode == 0
+            assert clusapi.OpenClusterGroup(handle, "during")
+            assert any("during" in line for line in follower.stdout)
+            follower.terminate()
