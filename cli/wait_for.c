@@ -119,6 +119,19 @@ static int take_name(struct cli *cli, struct goal *g)
     return CLI_DONE;
 }
 
+/* Check that --not-node names a node: with a mistyped name, the wait would end at once. */
+static int check_not_node(struct cli *cli, const struct goal *g, struct arena *a)
+{
+    const struct value *node;
+    struct call call;
+
+    if (g->not_node == NULL)
+        return CLI_DONE;
+    call_init(&call, "node.get", false);
+    call_str(&call, "name", g->not_node);
+    return cli_call(cli, &call, arena_printf(a, "node %s", g->not_node), a, &node);
+}
+
 /* Ask once. If `quiet`, report no errors: they may pass (no node answers, or none has a quorum). */
 static int look(struct cli *cli, struct goal *g, bool quiet, struct arena *a,
                 const struct value **ret)
@@ -135,6 +148,8 @@ static int look(struct cli *cli, struct goal *g, bool quiet, struct arena *a,
     }
     if (status == CLI_DONE)
         status = cli_check_group(cli, g->about, g->group, *ret);
+    if (status == CLI_DONE && is_reached(g, a, *ret))
+        status = check_not_node(cli, g, a);
     cli->quiet = before;
     return status;
 }

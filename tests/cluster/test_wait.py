@@ -129,3 +129,10 @@ def test_wait_outlasts_the_death_of_nodes_and_says_how_things_stand():
         c.script("start", "--no-wait", third)
         assert waits(other, "nodes", "up", "--timeout", "60")[0] == 0
         assert waits(other, "idle", "--timeout", "30")[0] == 0
+
+
+def test_a_mistyped_not_node_is_refused():
+    with Cluster(1) as c:
+        c.cli("n1", "group", "create", "g")
+        done = c.cli("n1", "wait", "group", "g", "offline", "--not-node", "n9", check=False)
+        assert done.returncode == 1 and "5042" in done.stderr, done.stderr
