@@ -173,6 +173,9 @@ class Nemesis:
             self.cluster.freeze([n], "all")
             self.frozen.setdefault(n, now_ns())
 
+    def do_freeze_monitor(self, nodes):
+        self.cluster.freeze([n for n in nodes if n not in self.frozen] or self.none(), "monitor")
+
     def do_freeze_daemon(self, nodes):
         # One that is frozen as a whole stays so.
         self.cluster.freeze([n for n in nodes if n not in self.frozen] or self.none(), "daemon")

@@ -42,6 +42,7 @@ KINDS = {
     "replace": (1, [{}]),
     "settings": (2, [{"lease": n} for n in (1, 2, 3)]),
     "rewind": (1, [{}]),
+    "freeze_monitor": (2, [{}]),
 }
 # No more than one of these an episode: it needs a majority that is whole.
 CAREFUL = ("fail_disk", "corrupt", "replace", "rewind")
@@ -80,7 +81,7 @@ def gentle_episode(rng, names, kinds):
     for f in e.faults:
         # One that is down has nothing more to lose. One that is frozen cannot end in order, nor be
         # frozen once more.
-        over = (*ENDING, "freeze") if f.kind in ("stop", "freeze", "freeze_daemon") else ENDING
+        over = (*ENDING, "freeze") if f.kind.startswith(("stop", "freeze")) else ENDING
         up = [n for n in few if not any(b.kind in over and n in b.target for b in faults)]
         if up:
             faults.append(f._replace(target=sorted(rng.sample(up, rng.randint(1, len(up))))))
