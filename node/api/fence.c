@@ -20,6 +20,7 @@
 #include "node/fence.h"
 #include "node/fence_agents.h"
 #include "node/peers.h"
+#include "node/relay.h"
 #include "node/replica.h"
 
 enum { PEER_MS = 16000, DIAL_MS = 2000, DIAL_LOOK_MS = 20, NAMES_BYTES = 200 };
@@ -247,12 +248,36 @@ void serve_fence_create(const struct request *r)
     fence_agents_check(fence_agents_of(s->api->config.fence), s->agent, on_checked_here, s);
 }
 
+struct device_test {
+    struct api *api;
+    struct rpc_request *rpc;
+    char node[NAME_BYTES_MAX + 1];
+};
+
+/* Test the devices also if the read has failed: they matter most when there is no quorum. */
+static void test_devices(uint32_t code, void *data)
+{
+    struct device_test *t = data;
+
+    if (code == ERROR_CLUSTER_NODE_SHUTTING_DOWN)
+        rpc_reply_error(t->rpc, code, NULL);
+    else
+        fence_test(t->api->config.fence, t->rpc, t->node);
+    free(t);
+}
+
+/* Read first: the devices may just have been set through another node. */
 void serve_fence_test(const struct request *r)
 {
+    enum { READ_MS = 2000 };
+    struct device_test *t = xcalloc(1, sizeof *t);
     const char *name = "";
 
+    t->api = r->api;
+    t->rpc = r->rpc;
     value_get_str(r->params, "name", NAME_BYTES_MAX, &name);
-    fence_test(r->api->config.fence, r->rpc, name);
+    snprintf(t->node, sizeof t->node, "%s", name);
+    relay_read(r->api->config.relay, READ_MS, test_devices, t);
 }
 
 /* ------------------------------------------------------- asked by another node */
