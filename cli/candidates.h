@@ -11,7 +11,7 @@
  * The words live as long as the run. */
 struct candidates {
     struct cli *cli;
-    const char *prefix; /* Words that do not begin with it may be left out; "": none. */
+    const char *prefix; /* Words without this prefix may be skipped; "" asks for all. */
     void (*take)(const char *word, void *data);
     void *data;
 };

@@ -11,8 +11,8 @@
  * - a pre-vote round to T/8 .. T/4. It changes neither term nor vote on any node, so asking more
  *   often costs messages only, and a server that still hears a leader goes on refusing;
  * - the first real round, in which two candidates may have taken each other's votes, to T/4 ..
- *   3T/4. Later rounds keep libraft's own time-out, since votes may take longer than this one to
- *   reach the disks.
+ *   3T/4. Later rounds keep libraft's own time-out, since writing a vote to the disk may take
+ * longer than the short one.
  *
  * This is safe because raft's safety does not depend on time (Raft thesis, section 3.9). These
  * time-outs determine how long an election may take, which node/config.c compares with the lease

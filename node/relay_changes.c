@@ -4,9 +4,9 @@
  * (groupmgr/state/session.c). Invariant: once a copy of a call may be in a log, all its copies
  * carry the same `until_ms`, and no copy is sent later than CALL_MS_MAX after that time was chosen.
  * As long as no copy can be in a log, for example while there is no leader, a call may wait as long
- * as its client likes: each try gets a new time, and is refused for certain if that time has
- * passed. A call that its client may repeat through other nodes (`again`) always ends CALL_MS_MAX
- * after it came here, since those nodes know nothing of each other's tries.
+ * as its client likes. Each try gets a new `until_ms`. A try that arrives after that is refused, so
+ * it is known not to be applied. A call that its client may repeat through other nodes (`again`)
+ * always ends CALL_MS_MAX after it came here, since those nodes know nothing of each other's tries.
  *
  * Below CALL_UNTIL_LEVEL commands cannot carry the time. It is then sent beside the command, and
  * the leader checks it. This leaves one gap: a copy that lies uncommitted in a log for a minute. */
@@ -180,8 +180,8 @@ static bool read_reply(const struct value *v, struct reply *ret)
 }
 _Static_assert(sizeof((struct reply *)0)->detail > DETAIL_BYTES_MAX, "a detail fits");
 
-/* Note the leader's time: this copy of the state does not have it while it is far behind, for
- * example since its disk is full. */
+/* Note the leader's time: this replica's time is stale while it lags, for example because its disk
+ * is full. */
 static void hear_time(struct relay *relay, const struct value *result)
 {
     uint64_t now_ms;
@@ -243,8 +243,8 @@ static void change_encode(struct change *ch, const struct command *cmd)
 }
 
 /* Set the time in `cmd` until which it may be applied. It is to be sent at `clock_ms`. Returns
- * false if the change must wait: for this copy to reach the level that its client saw elsewhere, or
- * to be ended by changes_expire(). */
+ * false if the change must not be sent now. Either this replica has not reached the level that the
+ * client saw elsewhere, or the change is too old and changes_expire() will end it. */
 static bool change_date(struct change *ch, struct command *cmd, uint64_t clock_ms)
 {
     const struct relay *relay = ch->relay;

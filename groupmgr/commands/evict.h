@@ -12,8 +12,8 @@ void node_retire(struct cluster *c, struct node_record *n, enum cause cause);
  * own it. */
 void node_depart(struct cluster *c, struct node_record *n, struct node_record *last,
                  enum cause cause);
-/* Call this after members were removed: it ends the wait of a cold start, and quarantines, if there
- * is no more reason for them. */
+/* Call this after members were removed: it ends any quarantine or wait of a cold start that is no
+ * longer needed. */
 void members_review(struct cluster *c);
 
 #endif

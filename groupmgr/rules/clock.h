@@ -10,9 +10,9 @@
  * that never goes back, since a copy of a call that has expired must stay expired. That is
  * cluster_call_ms(): the cluster's time plus all steps by which it ever went back.
  *
- * Below TURN_LEVEL the time never goes back. Leaders then send no stamp that is earlier than the
- * cluster's time (consensus/propose.c), since the time would stand still until the stamps are
- * later. */
+ * Below TURN_LEVEL the time never goes back. A leader whose clock is behind then counts on from the
+ * cluster's time (consensus/propose.c). Stamps from its own clock would stop the time until that
+ * clock caught up. */
 #ifndef HOLDFAST_GROUPMGR_RULES_CLOCK_H
 #define HOLDFAST_GROUPMGR_RULES_CLOCK_H
 

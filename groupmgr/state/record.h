@@ -62,7 +62,7 @@ struct group_record {
     struct group group;
     struct tracked tracked;
     struct queue_link queue;
-    uint64_t shown_operation; /* Id of the operation whose end no event has told yet; else 0. */
+    uint64_t shown_operation; /* Operation that still needs an event for its end; 0: none. */
     uint32_t ended_code;      /* Code of the operation that ended, until an event tells it. */
     struct node_record *owner;
     unsigned owner_slot; /* Position in owner->groups. */
@@ -110,7 +110,7 @@ struct session {
     uint64_t client;
     uint64_t seq;
     uint64_t used_ms;
-    bool brief; /* No copy of its last call can be applied more than CALL_MS_MAX after it. */
+    bool brief; /* Repeats of its last call expire within CALL_MS_MAX; then it may be dropped. */
     struct reply reply;
     struct tracked tracked;
     struct session *prev, *next; /* Idle longest first. */
@@ -249,9 +249,10 @@ struct group_record **node_groups_by_priority(const struct node_record *n, unsig
 void group_prefetch(const struct group_record *next, const struct group_record *then);
 void groups_sort_by_priority(struct group_record **groups, unsigned count);
 
-/* Sets of groups by where they may go back to: their preferred owners with AutoFailbackType,
- * `drained_from`, `failback_at_ms`. Take a group out of these sets before any of that is
- * changed, and put it in again after. */
+/* Three indexes of groups serve failbacks: a node's `preferring` (by preferred owners and
+ * AutoFailbackType), its `drained` (by `drained_from`), and the cluster's `wishes` (by
+ * `failback_at_ms`). Take a group out of these sets before any of that is changed, and put it in
+ * again after. */
 void group_unindex(struct cluster *c, struct group_record *g);
 void group_index(struct cluster *c, struct group_record *g);
 /* Set `drained_from` and update only its own set: thousands of groups may change it at once. */

@@ -5,11 +5,11 @@
  * lease_set() brings a deadline that lies ahead.
  *
  * The end of the lease is noticed by a timer and by lease_check(). The timer uses CLOCK_BOOTTIME,
- * so it fires at once when a suspended machine wakes up. Otherwise it fires early and is set again,
- * since that clock may be slewed (clock_timer_ms()). Call lease_check() before acting on any
- * message: after a freeze, old orders and renewals wait in the sockets, and the lease may have
- * ended meanwhile. A renewal that is read only after the previous deadline has passed does not undo
- * the end.
+ * so it fires at once when a suspended machine wakes up. Since that clock may be slewed, the timer
+ * is set early on purpose, and then again for the time left (clock_timer_ms()). Call lease_check()
+ * before acting on any message: after a freeze, old orders and renewals wait in the sockets, and
+ * the lease may have ended meanwhile. A renewal that is read only after the previous deadline has
+ * passed does not undo the end.
  *
  * While this process is frozen or gets no processor, guardians enforce the same deadline
  * (lease_end.h).
@@ -18,9 +18,9 @@
  * Therefore a lease has a clock of its own, lease_now_ms(): clock_boot_ms() plus the time that
  * clock has missed (base/pause.h). The monitor looks for pauses every LOOK_MS while services run,
  * every LOOK_MS_IDLE while none does, and in each lease_check(). All times relative to the end of a
- * lease are counted on this clock. Invariant: a lease ends, on that clock, no later than its length
- * after its renewal was asked for. A renewal may be asked for before a pause and delivered after
- * it, so the daemon also tells when it asked.
+ * lease are counted on this clock. Invariant, on that clock: end of the lease <= time of the
+ * renewal's request + length of the lease. A renewal may be asked for before a pause and delivered
+ * after it, so the daemon also tells when it asked.
  *
  * The deadline that the daemon sets leaves `guard_ms` to end one service. Ending many takes longer,
  * since the kernel lets them exit one after the other. So the monitor begins ALLOWANCE_US earlier

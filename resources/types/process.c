@@ -189,7 +189,7 @@ static void report_gone(struct handler *h)
     h->state = PROCESS_GONE;
     if (h->misinstructed)
         status(h, HANDLER_FAILED, ERROR_INVALID_DATA,
-               "stopped in good order, since the instructions cannot be read");
+               "the instructions cannot be read; it was stopped the usual way instead");
     else if (h->killed)
         status(h, HANDLER_OFFLINE, 0,
                arena_printf(&h->arena, "did not stop in StopTimeout (%" PRIu32 " ms): killed",
@@ -364,9 +364,9 @@ static void process_offline(struct handler *h, const uint8_t *instructions, size
     uv_timer_start(&h->timer, on_stop_timeout, stop_timeout_ms(h), 0);
 }
 
-/* Return extra time only if StopTimeout is set. Otherwise the monitor would wait longer than
- * PendingTimeout for a service that hangs. After a service that had to be killed, StopCommand runs
- * once more, and may take as long again. */
+/* Return extra time only if StopTimeout is set. If its default were added, too, the monitor would
+ * wait longer than PendingTimeout for every service that hangs. After a service that had to be
+ * killed, StopCommand runs once more, and may take as long again. */
 static uint64_t process_stop_ms(const struct handler *h)
 {
     const struct handler_context *c = h->context;
