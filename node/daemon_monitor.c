@@ -116,6 +116,16 @@ void daemon_recall_lost(struct daemon *d)
     free(text);
 }
 
+/* A monitor that ends in order has run each StopCommand, and removes its pid file. */
+static bool monitor_was_killed(const struct daemon *d)
+{
+    char *pid = small_file_read(d->config->data_dir, "monitor.pid");
+    bool found = pid != NULL;
+
+    free(pid);
+    return found;
+}
+
 static void on_monitor_gone(void *data)
 {
     struct daemon *d = data;
@@ -127,7 +137,7 @@ static void on_monitor_gone(void *data)
      * that monitor, and learns only from the file that there was another one. Only a reboot can
      * lose the file, and a reboot also ends this node's incarnation. */
     write_lost(d);
-    if (ran)
+    if (ran && monitor_was_killed(d))
         pulse_on_crash(d->pulse);
 }
 

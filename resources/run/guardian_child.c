@@ -453,14 +453,15 @@ static bool listen_to_monitor(struct warden *w)
     return n == sizeof r;
 }
 
-/* Handle signals: the kernel sends SIGTERM when the monitor is dead. */
+/* Handle signals: SIGTERM ends the service. The kernel sends it when the monitor is dead, but so
+ * may an operator. So only the closed link says that there is no time for STOP. */
 static void take_signals(struct warden *w)
 {
     struct signalfd_siginfo info;
 
     while (read(w->signals, &info, sizeof info) == sizeof info) {
         if (info.ssi_signo == SIGTERM)
-            w->killing = w->at_once = true;
+            w->killing |= w->undo_ms == 0;
     }
 }
 

@@ -40,6 +40,7 @@ struct handler {
     bool killed;        /* StopTimeout ran out. */
     bool misinstructed; /* The offline instruction was not valid. */
     bool lost;          /* The guardian was killed, so it has not run StopCommand. */
+    bool undone;        /* Another guardian has run it instead. */
     bool hurried;       /* There is no time for StopCommand. */
 };
 
@@ -156,6 +157,7 @@ static void on_ran(enum guardian_command command, int wait_status, void *data)
     struct handler *h = data;
     bool good = WIFEXITED(wait_status) && WEXITSTATUS(wait_status) == 0;
 
+    h->undone = h->plan.only_undo;
     if (command == GUARDIAN_READY && h->state == PROCESS_WAITING) {
         if (good)
             become_online(h);
@@ -198,6 +200,11 @@ static void report_gone(struct handler *h)
         status(h, HANDLER_OFFLINE, 0, "offline");
 }
 
+static void on_late_gone(uv_timer_t *timer)
+{
+    report_gone(timer->data);
+}
+
 static const struct guardian_events process_guardian_events;
 
 /* Have a new guardian run the StopCommand that a killed one could not, once. Returns whether one
@@ -222,6 +229,11 @@ static void on_gone(void *data)
     h->guardian = NULL;
     if (undo_for_lost_guardian(h))
         return;
+    /* If the second guardian has failed, too, wait for the budget, as for a lost node. */
+    if (h->plan.only_undo && !h->undone && !h->hurried) {
+        uv_timer_start(&h->timer, on_late_gone, h->plan.budget_ms, 0);
+        return;
+    }
     /* If the service ended without an order to stop, terminate() follows, and finds no guardian. */
     if (h->state == PROCESS_STOPPING || h->state == PROCESS_TERMINATING)
         report_gone(h);
@@ -321,11 +333,6 @@ static void process_online(struct handler *h, const uint8_t *instructions, size_
 
 /* ------------------------------------------------------------------ offline */
 
-static void on_late_gone(uv_timer_t *timer)
-{
-    report_gone(timer->data);
-}
-
 static void on_stop_timeout(uv_timer_t *timer)
 {
     struct handler *h = timer->data;
@@ -391,6 +398,8 @@ static void process_hurry(struct handler *h)
     h->hurried = true;
     if (h->guardian != NULL)
         guardian_kill_at_once(h->guardian);
+    else
+        uv_timer_start(&h->timer, on_late_gone, 0, 0);
 }
 
 /* ------------------------------------------------------------ checks and end */

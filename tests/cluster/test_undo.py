@@ -40,14 +40,17 @@ def parent_of(pid):
     return int(pathlib.Path(f"/proc/{pid}/stat").read_text().rpartition(")")[2].split()[1])
 
 
-@pytest.mark.parametrize("killed", ["service", "guardian"])
-def test_after_a_failure(folder, killed):
+@pytest.mark.parametrize("killed, how", [("service", "SIGKILL"), ("guardian", "SIGKILL"),
+                                         ("guardian", "SIGTERM"), ("monitor", "SIGTERM")])
+def test_after_a_failure(folder, killed, how):
     with Cluster() as c:
         client = Client(c)
         first = take_address(client, folder)
         pid = c.json(first, "resource", "show", "address")["pid"]
-        os.kill(pid if killed == "service" else parent_of(pid), signal.SIGKILL)
+        pids = {"service": pid, "guardian": parent_of(pid), "monitor": monitor_pid(c, first)}
+        os.kill(pids[killed], signal.Signals[how])
         wait_for(lambda: holder(folder) not in (None, first))
+        assert "no StopCommand has run" not in (c.dir / first / "log").read_text()
         client.wait_group("g", "Online")
         client.close()
         assert not (folder / "clash").exists(), (folder / "clash").read_text()
@@ -89,6 +92,17 @@ def test_the_budget_is_waited_for_where_no_stop_command_could_run(folder, killed
         assert (folder / "clash").stat().st_mtime - killed_at >= 3
         other = next(n for n in c.names if n != first)
         wait_for(lambda: c.json(other, "node", "show", first)["state"] == "Paused")
+
+
+def test_the_budget_is_waited_for_if_the_second_guardian_is_killed_too(folder):
+    with Cluster() as c:
+        client = Client(c)
+        first = take_address(client, folder, TerminateBudget=2000, StopCommand="kill -9 $PPID")
+        client.close()
+        killed_at = time.time()
+        os.kill(parent_of(c.json(first, "resource", "show", "address")["pid"]), signal.SIGKILL)
+        wait_for((folder / "clash").exists)
+        assert (folder / "clash").stat().st_mtime - killed_at >= 2
 
 
 def test_a_node_whose_monitor_hangs_loses_its_groups_and_stays_down_until_that_answers():

@@ -96,6 +96,8 @@ char *small_file_read(const char *dir, const char *name)
     const struct small_file *f = *find(name);
 
     (void)dir;
+    if (strcmp(name, "monitor.pid") == 0)
+        return sim.current->machine->monitor_pid_file ? xstrdup("") : NULL;
     return f != NULL ? xstrndup(f->text, strcspn(f->text, "\n")) : NULL;
 }
 
