@@ -13,6 +13,6 @@ PATCHES = [patch for folder in FOLDERS for patch in (ROOT / folder).glob("*.patc
 @pytest.mark.parametrize("patch", PATCHES, ids=lambda patch: patch.stem)
 def test_the_patch_applies(patch):
     with patch.open() as text:
-        done = subprocess.run(["patch", "-p1", "-s", "-f", "--dry-run"], cwd=ROOT, stdin=text,
+        done = subprocess.run(["patch", "-p1", "-sfF0", "--dry-run"], cwd=ROOT, stdin=text,
                               capture_output=True, text=True, check=False)
     assert done.returncode == 0, done.stdout
