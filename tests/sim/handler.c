@@ -47,6 +47,15 @@ struct token {
     struct token *next;
 };
 
+/* The last life of a resource that has begun with one data folder. */
+struct begun {
+    uint64_t resource, operation;
+    unsigned folders;
+};
+
+enum { BEGUN_SLOTS = 1024 };
+
+static struct begun begun[MACHINES_MAX + 1][BEGUN_SLOTS]; /* By machine, and by resource id. */
 static struct running *all;
 static struct token *tokens;
 static struct {
@@ -195,6 +204,7 @@ void truth_on_monitor_gone(struct machine *m)
 
 void truth_forget_tokens(void)
 {
+    memset(begun, 0, sizeof begun);
     while (tokens != NULL) {
         struct token *t = tokens;
         tokens = t->next;
@@ -427,10 +437,27 @@ static void on_online(uv_timer_t *t)
     status(h, HANDLER_ONLINE, 0, "");
 }
 
+/* A life begins at most once, whatever becomes of daemon and monitor: a report of its end may be on
+ * its way. */
+static void check_begins_once(const struct handler *h)
+{
+    const struct life *life =
+        (const void *)((const char *)h->context - offsetof(struct life, context));
+    const struct machine *m = sim.current->machine;
+    struct begun *last = &begun[m->id][h->context->id % BEGUN_SLOTS];
+
+    if (last->resource == h->context->id && last->operation == life->operation &&
+        last->folders == m->folders)
+        fail("life %llu of %s begins twice on %s", (unsigned long long)life->operation,
+             h->context->resource, m->name);
+    *last = (struct begun){h->context->id, life->operation, m->folders};
+}
+
 static void handler_online(struct handler *h, const uint8_t *instructions, size_t len)
 {
     (void)instructions;
     (void)len;
+    check_begins_once(h);
     truth_begin(h);
     begin(h, rng_skewed(script(), 2, sim.profile.slow_ms_max), chance(sim.profile.online_hangs),
           on_online);
