@@ -83,6 +83,9 @@ struct daemon {
     int exit_status;
 };
 
+/* Note in the data folder which starts this daemon's stop breaks off. If it is killed before the
+ * state knows of that, its successor must not begin those lives again. */
+void daemon_give_up_starts(struct daemon *d);
 /* Stop this node in order, because node `id` is stopping and the remaining nodes are no majority.
  * Node `id` goes on voting until nothing runs on this node any more: see stop.c. */
 void daemon_on_majority_ends(uint32_t id, void *data);

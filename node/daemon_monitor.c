@@ -57,6 +57,8 @@ static void on_monitor_ready(uint64_t incarnation, const struct monitor_resource
     d->monitor_ready_ms = clock_boot_ms();
     give_lease(d); /* The monitor needs it before any order. */
     executor_on_ready(d->executor, d->monitor, resources, count);
+    if (d->stop != NULL)
+        daemon_give_up_starts(d);
     if (d->incarnation == 0 && !d->joining && !d->lost) {
         if (monitor_follows_crash(d->monitor))
             pulse_on_crash(d->pulse);
@@ -105,6 +107,12 @@ static void write_lost(const struct daemon *d)
                  "%s/" LOST_FILE " cannot be written: if this daemon dies now, a "
                  "resource that was starting may be started twice",
                  d->config->data_dir);
+}
+
+void daemon_give_up_starts(struct daemon *d)
+{
+    if (executor_give_up_starts(d->executor))
+        write_lost(d);
 }
 
 void daemon_recall_lost(struct daemon *d)

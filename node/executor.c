@@ -475,6 +475,23 @@ void executor_on_stranded(struct executor *x)
     x->monitor = NULL;
 }
 
+bool executor_give_up_starts(struct executor *x)
+{
+    uint64_t before = x->lost;
+
+    for (const struct local *l = x->locals; l != NULL; l = l->hh.next) {
+        const struct resource *r = cluster_resource(executor_state(x), l->id);
+        uint64_t life = l->ordered_online && l->ordered > l->operation ? l->ordered : l->operation;
+        /* This copy may be too old to know the life, as after a start of the daemon. */
+        bool may_be_starting =
+            r == NULL || r->operation < life || r->state == RESOURCE_ONLINE_PENDING;
+
+        if (may_be_starting && !is_wind_down(life) && life > x->lost)
+            x->lost = life;
+    }
+    return x->lost != before;
+}
+
 uint64_t executor_lost(const struct executor *x)
 {
     return x->lost > x->lost_by_former ? x->lost : x->lost_by_former;

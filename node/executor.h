@@ -49,6 +49,9 @@ void executor_set_incarnation(struct executor *x, uint64_t incarnation);
 uint64_t executor_lost(const struct executor *x);
 /* Set the number that a former daemon has written to the file. */
 void executor_set_lost(struct executor *x, uint64_t life);
+/* Count the lives that may still be starting as lost, because this daemon is about to end them
+ * without the cluster. Returns whether executor_lost() has risen. */
+bool executor_give_up_starts(struct executor *x);
 /* A command was applied: look at what it has changed. */
 void executor_on_command(struct executor *x);
 /* Look at all resources, as after the whole state was replaced. */
