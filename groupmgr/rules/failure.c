@@ -342,7 +342,10 @@ static void start_elsewhere(struct cluster *c, struct resource_record *r)
 
 void restart_due(struct cluster *c, struct resource_record *r)
 {
-    assert(r->resource.state == RESOURCE_FAILED);
+    if (r->resource.state != RESOURCE_FAILED) {
+        assert(c->level < RETRY_FAILED_LEVEL); /* Its group has got another owner since. */
+        return;
+    }
     if (r->resource.maintenance) /* Maintenance has begun since; its end recovers the resource. */
         verdict_record(c, r, CAUSE_IN_MAINTENANCE);
     else if (is_excluded_here(c, r))

@@ -191,8 +191,10 @@ void group_give(struct cluster *c, struct group_record *g, struct node_record *o
         digest_touch(c, &r->tracked);
         if (r->resource.state != RESOURCE_FAILED)
             continue;
-        if (c->level >= RETRY_FAILED_LEVEL)
-            timer_set(c, &r->retry, 0); /* The resource now starts with its group. */
+        if (c->level >= RETRY_FAILED_LEVEL) { /* The resource now starts with its group. */
+            timer_set(c, &r->retry, 0);
+            timer_set(c, &r->restart, 0);
+        }
         resource_enter(c, r, RESOURCE_OFFLINE, cause);
     }
     group_note_owner(c, g, cause, text);

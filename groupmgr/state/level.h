@@ -31,9 +31,9 @@
 
 /* Below this level, a running resource can move into a group that a cold start holds back. */
 enum { HELD_MOVE_LEVEL = 3 };
-/* From this level on, an Offline resource has no retry planned. Below it, a resource whose group
- * was parked keeps its retry: this build ignores it when it falls due, but builds that do not know
- * this level abort. */
+/* From this level on, an Offline resource has no retry or restart planned. Below it, a resource
+ * whose group got another owner may keep one: this build ignores it when it falls due, but builds
+ * that do not know this level abort. */
 enum { RETRY_FAILED_LEVEL = 3 };
 /* From this level on, the state says which node the cause of a change speaks of. */
 enum { CAUSE_NODE_LEVEL = 3 };
