@@ -386,10 +386,12 @@ def test_a_watchdog_that_does_not_reset_its_node_is_told_and_closed():
     with Cluster(3) as cluster, Machine(cluster, "n2", timeout=1, after=None) as machine:
         client = Client(cluster, first="n1")
         cluster.script("kill", "n3")
-        wait_for(lambda: client.ask("node.get", name="n3")["state"] == "Down")
+        # n2 judges by its own copy of the state.
+        wait_for(lambda: cluster.json("n2", "node", "show", "n3")["state"] == "Down")
         refused = try_watchdog(cluster, "n2", "n1")
         assert "no majority without it" in refused.stderr, refused.stderr
         cluster.script("start", "n3")
+        wait_for(lambda: cluster.json("n2", "node", "show", "n3")["state"] == "Up")
         with concurrent.futures.ThreadPoolExecutor() as pool:
             trial = pool.submit(try_watchdog, cluster, "n2", "n1")
             wait_for(lambda: machine.written)
