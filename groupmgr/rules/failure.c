@@ -343,7 +343,7 @@ static void start_elsewhere(struct cluster *c, struct resource_record *r)
 void restart_due(struct cluster *c, struct resource_record *r)
 {
     if (r->resource.state != RESOURCE_FAILED) {
-        assert(c->level < RETRY_FAILED_LEVEL); /* Its group has got another owner since. */
+        assert(c->level < RETRY_FAILED_LEVEL); /* The group of `r` has changed its owner. */
         return;
     }
     if (r->resource.maintenance) /* Maintenance has begun since; its end recovers the resource. */
