@@ -3,8 +3,9 @@
 #include <raft.h>
 #include <stdlib.h>
 
-#include "base/clock.h"
 #include "base/error.h"
+#include "consensus/consensus_private.h"
+#include "consensus/guard.h"
 #include "tests/consensus/world.h"
 
 static void open_all(struct world *w)
@@ -171,12 +172,20 @@ static void *small_calloc(void *data, size_t count, size_t size)
     return count <= 1024 ? calloc(count, size) : NULL;
 }
 
-/* raft_uv drops messages only when an attempt to connect fails, and tells nobody. */
-static void let_connections_fail(struct world *w)
+/* raft_uv drops messages only when an attempt to connect fails. An attempt has failed when the next
+ * one arrives, so the third shows that one has begun and failed since now. */
+static void let_connections_fail(struct node *closed)
 {
-    uint64_t until_ms = clock_boot_ms() + 2 * (uint64_t)w->election_ms;
+    unsigned before = closed->calls_while_closed;
 
-    RUN_UNTIL(w, clock_boot_ms() > until_ms);
+    RUN_UNTIL(closed->world, closed->calls_while_closed >= before + 3);
+}
+
+/* Entries stay in use until a snapshot is written, and a fast disk takes thousands meanwhile. */
+static void commit_and_compact(struct node *n)
+{
+    node_commit(n, "more");
+    RUN_UNTIL(n->world, !guard_is_taking_snapshot(n->consensus->guard));
 }
 
 Test(members, the_log_goes_on_long_after_a_dead_node_was_removed)
@@ -192,10 +201,10 @@ Test(members, the_log_goes_on_long_after_a_dead_node_was_removed)
     heap.calloc = small_calloc;
     raft_heap_set(&heap);
     join(&w, 2, CONSENSUS_STANDBY);
-    let_connections_fail(&w);
+    let_connections_fail(&w.nodes[1]);
     cr_assert_eq(try(&w, "remove", 2, 0), 0);
-    let_connections_fail(&w);
+    let_connections_fail(&w.nodes[1]);
     for (unsigned i = 0; i < 1100; i++)
-        node_commit(&w.nodes[0], "more");
+        commit_and_compact(&w.nodes[0]);
     world_teardown(&w);
 }

@@ -25,6 +25,7 @@ static void on_request(struct rpc_conn *c, struct rpc_request *r, const char *me
 {
     struct node *n = data;
 
+    n->calls_while_closed += n->consensus == NULL;
     if (n->consensus != NULL && strcmp(method, "raft.connect") == 0)
         consensus_accept(n->consensus, c, r, params);
     else
