@@ -508,6 +508,11 @@ void machine_replace(struct machine *m)
     folder_new(m, true);
 }
 
+bool machine_asks_to_join(const struct machine *m)
+{
+    return m->config->join != NULL && !folder_has(m, "member");
+}
+
 void machines_init(void)
 {
     for (uint32_t id = 1; id <= sim.profile.machines; id++) {

@@ -360,7 +360,7 @@ void oracle_on_alone(const struct machine *survivor, uint32_t epoch)
     annals[epoch].inherits = true;
     for (uint32_t id = 1; id <= sim.profile.machines; id++) {
         struct machine *m = &sim.machines[id];
-        m->left_behind = m->evicted = m != survivor;
+        m->left_behind = m->evicted = m != survivor && !machine_asks_to_join(m);
         m->evicted_ns = sim.now_ns;
     }
 }

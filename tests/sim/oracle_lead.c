@@ -98,6 +98,12 @@ static bool somebody_leads(void)
     return false;
 }
 
+/* Return whether `m` cannot help to elect a leader. */
+static bool has_no_vote(const struct machine *m)
+{
+    return m->daemon == NULL ? m->condemned : machine_asks_to_join(m);
+}
+
 const struct machine *oracle_survivor(void)
 {
     uint32_t set = 0;
@@ -106,7 +112,7 @@ const struct machine *oracle_survivor(void)
         const struct machine *m = &sim.machines[id];
         if (oracle_is_well(m))
             set |= 1u << id;
-        else if (!m->condemned || m->daemon != NULL)
+        else if (!has_no_vote(m))
             return NULL;
     }
     return somebody_leads() || oracle_is_majority(set) ? NULL : longest_log(set);

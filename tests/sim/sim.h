@@ -211,6 +211,8 @@ bool machine_is_set_back(const struct machine *m);
 /* An empty folder, and a file that says `join`: `holdfast node join --replace`, once the old
  * node is evicted. */
 void machine_replace(struct machine *m);
+/* Its folder is empty, and no member has given it an id yet. */
+bool machine_asks_to_join(const struct machine *m);
 /* Its daemon has another timing than its file says, or runs older programs than its disk has. */
 bool machine_is_outdated(const struct machine *m);
 void machine_stop(struct machine *m); /* SIGTERM for the daemon: an orderly stop. */
