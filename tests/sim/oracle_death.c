@@ -27,7 +27,6 @@ static struct {
         uint64_t ns;
         unsigned monitor;
     } member[MACHINES_MAX + 1];
-    uint64_t led_anew_ns[MACHINES_MAX + 1]; /* The first leader since it was switched off. */
     /* It may be refused a lease, or have none that goes on: its log is behind, or it is leaving. */
     bool lapsing[MACHINES_MAX + 1];
     /* Leaders that stand still. One that wakes takes old renewals for new ones. */
@@ -100,11 +99,6 @@ static void look(void *arg)
     }
     if (leader != NULL)
         since.led_ns = sim.now_ns;
-    for (uint32_t id = 1; id <= sim.profile.machines; id++)
-        if (since.gone_ns[id] == 0)
-            since.led_anew_ns[id] = 0;
-        else if (leader != NULL && since.led_anew_ns[id] == 0)
-            since.led_anew_ns[id] = sim.now_ns;
     since.leader = leader;
     if (sim.bad_network || links_are_cut())
         since.network_ns = sim.now_ns;
@@ -191,9 +185,9 @@ void oracle_judge_death(const struct cluster *c, const struct command *cmd, uint
      * each has a whole lease to be heard of. */
     if (since.well_ns[leader->machine->id] > since.former_ns && due < since.lead_ns + patience)
         due = since.lead_ns + patience;
-    /* The last pulse that it took part in may be committed only by the next leader. */
-    if (due < since.led_anew_ns[m->id] + patience)
-        due = since.led_anew_ns[m->id] + patience;
+    /* The node's last renewal may have come to this leader late, through another leader. */
+    if (due < leader->sent_entries_ns + patience)
+        due = leader->sent_entries_ns + patience;
     if (since.woke_ns > gone && due < since.woke_ns + patience)
         due = since.woke_ns + patience;
     /* And it listens for a while before it takes anybody for gone (node/lead_leases.c). */

@@ -157,6 +157,8 @@ static void letter_arrived(void *arg)
     if (p == NULL || p->recv == NULL || p->id != l->to_id || letter_is_refused(l))
         return;
     trace(3, "raft n%u <- n%u %s", l->to, l->from, letter_name(l));
+    if (l->n > 0 || l->message.type == RAFT_INSTALL_SNAPSHOT)
+        sim.current->sent_entries_ns = sim.now_ns;
     letter_open(l, &m);
     p->recv(p->io, &m);
 }

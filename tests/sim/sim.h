@@ -56,6 +56,7 @@ struct process {
     bool idle;           /* Wants another turn at once. */
     struct guard *guard; /* Of its raft_io. */
     uv_poll_t *lease_poll;
+    uint64_t sent_entries_ns;                /* When a leader last sent it entries or a snapshot. */
     struct port *port;                       /* raft_io.c. */
     const struct transport_config *connects; /* As it wants raft's connections to be. */
     struct event *deferred, **deferred_tail; /* Events that came while it was frozen. */
