@@ -22,6 +22,7 @@ enum feature {
     FEATURE_KILLS,
     FEATURE_BACKLOG,
     FEATURE_MOMENTS,
+    FEATURE_SILENT,
     FEATURES
 };
 
@@ -36,6 +37,7 @@ static struct {
     [FEATURE_IMAGED] = {"imaged", 150, true},   [FEATURE_UNDATED] = {"undated", 300, true},
     [FEATURE_PAIR] = {"pair", 100, true},       [FEATURE_KILLS] = {"kills", 250, true},
     [FEATURE_BACKLOG] = {"backlog", 100, true}, [FEATURE_MOMENTS] = {"moments", 150, true},
+    [FEATURE_SILENT] = {"silent", 80, true},
 };
 
 bool feature_switch_on(const char *name)
@@ -544,6 +546,18 @@ static void plan_moments(struct schedule *to, uint64_t seed, const struct profil
     }
 }
 
+/* Leaders are elected and die without a word, so that terms rise while logs do not grow. This comes
+ * late, since other faults rest for a while after it. */
+static void plan_silent_leaders(struct schedule *to, uint64_t seed, const struct profile *s)
+{
+    struct rng r;
+
+    rng_seed(&r, seed, 44);
+    if (s->recovered == 0 && has_feature(seed, FEATURE_SILENT))
+        schedule_add(to, rng_range(&r, 30000, 45000), "silent-leaders %u",
+                     (unsigned)rng_range(&r, 1, 3));
+}
+
 /* Nodes go for good, and others take their places. */
 static void plan_members(struct schedule *to, uint64_t seed, const struct profile *s, uint64_t at)
 {
@@ -714,6 +728,7 @@ void schedule_generate(struct schedule *to, uint64_t seed, const struct profile 
     plan_kills(to, seed, s, ready);
     plan_backlogs(to, seed, s, ready);
     plan_moments(to, seed, s, ready);
+    plan_silent_leaders(to, seed, s);
     plan_recovery(to, seed, s, ready);
     schedule_sort(to);
 }

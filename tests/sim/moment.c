@@ -6,8 +6,12 @@
  *   rewind-leader MS   the leader's file system is set back by a moment, to an image of which
  *                   the others cannot tell by what they kept that it is old: only one of them has
  *                   what was acknowledged since
+ *   silent-leaders N   the leader is cut off, and the next N leaders lose their power as soon as
+ *                   they are elected. The last of them stays off, and the first leader is back:
+ *                   it has the longest log, and the others have a later term
  *
- * After the second one there are no other faults until that node is a member again, or refused:
+ * After silent-leaders there are no other faults for a while, so that an election can be judged.
+ * After rewind-leader there are none until that node is a member again, or refused:
  * docs/when-things-fail.md says that an image is found only if one of those who know better is
  * there. */
 #include <string.h>
@@ -28,6 +32,12 @@ static struct {
         const struct process *daemon;
         raft_term term;
     } leader;
+    struct {
+        const struct machine *cut_off;
+        unsigned left; /* Leaders that are still to fall. */
+        const struct process *falling;
+        uint64_t quiet_until_ns;
+    } silent;
 } moment;
 
 void moment_init(void)
@@ -102,10 +112,49 @@ void moment_rewind(struct machine *m, uint64_t ms)
     event_at(sim.now_ns + ms * MS, NULL, rewind_now, NULL, NULL);
 }
 
+void moment_silence(struct machine *leader, unsigned successors)
+{
+    if (leader == NULL)
+        return;
+    for (uint32_t id = 1; id <= sim.profile.machines; id++)
+        if (id != leader->id) {
+            link_cut(id, leader->id);
+            link_cut(leader->id, id);
+        }
+    moment.silent.cut_off = leader;
+    moment.silent.left = successors;
+    moment.silent.quiet_until_ns = sim.now_ns + QUIET_S * SECONDS;
+}
+
+static void fall_silently(void *arg)
+{
+    moment.silent.falling = NULL;
+    machine_off(arg);
+    if (moment.silent.left > 0) {
+        machine_on(arg);
+        return;
+    }
+    links_mend();
+    moment.silent.quiet_until_ns = sim.now_ns + QUIET_S * SECONDS;
+}
+
+bool moment_on_lead(struct machine *m)
+{
+    if (moment.silent.falling == m->daemon)
+        return true;
+    if (moment.silent.left == 0 || m == moment.silent.cut_off || sim.calm)
+        return false;
+    moment.silent.left--;
+    moment.silent.falling = m->daemon;
+    trace(1, "---- %s loses its power, and nobody has heard that it leads", m->name);
+    event_at(sim.now_ns, NULL, fall_silently, m, NULL);
+    return true;
+}
+
 bool moment_is_quiet(void)
 {
     if (moment.rewound != NULL && (sim.now_ns >= moment.until_ns || moment.rewound->condemned ||
                                    !machine_is_set_back(moment.rewound)))
         moment.rewound = NULL;
-    return moment.rewound != NULL;
+    return moment.rewound != NULL || sim.now_ns < moment.silent.quiet_until_ns;
 }

@@ -227,6 +227,10 @@ int io_send(struct raft_io *io, struct raft_io_send *req, const struct raft_mess
     l->epoch = p->process->connects->epoch;
     l->said_by = p->process->life;
     req->cb = cb;
+    if (m->type == RAFT_APPEND_ENTRIES && moment_on_lead(p->process->machine)) {
+        letter_free(l);
+        return 0; /* The power is gone before the message is. */
+    }
     if (sim.bad_network && rng_chance(&sim.net, sim.profile.duplicate_per_mille))
         post(letter_copy(l));
     post(l);

@@ -99,12 +99,12 @@ struct machine {
     bool condemned;            /* and it knows, and starts no more. */
     struct disk *backup;       /* Of its folder; NULL: none. */
     struct small_file *backup_folder;
-    bool set_back;             /* Its folder is a backup, and may be refused. */
-    uint64_t replaced_ns;      /* When somebody began to replace it; 0: nobody does. */
-    struct rng rng;            /* Latencies, raft's time-outs, identifiers. */
-    struct rng script;         /* What resources do. */
-    unsigned pause_ms;         /* The supervisor's. */
-    bool stopping;             /* Stopped by order; stays so until machine_on(). */
+    bool set_back;        /* Its folder is a backup, and may be refused. */
+    uint64_t replaced_ns; /* When somebody began to replace it; 0: nobody does. */
+    struct rng rng;       /* Latencies, raft's time-outs, identifiers. */
+    struct rng script;    /* What resources do. */
+    unsigned pause_ms;    /* The supervisor's. */
+    bool stopping;        /* Stopped by order; stays so until machine_on(). */
     uint64_t daemon_since_ns;
     struct event *restart;
     bool starts_thawed; /* The daemon, when it is thawed. */
@@ -266,6 +266,9 @@ void moment_init(void);
 void moment_arm(void);                                   /* `fell`. */
 void moment_on_pulse(struct machine *m);                 /* It is the first to apply one. */
 void moment_rewind(struct machine *leader, uint64_t ms); /* NULL: nobody leads. */
+void moment_silence(struct machine *leader, unsigned successors); /* NULL: nobody leads. */
+/* `m` is about to send a leader's message. Returns true if it loses its power instead. */
+bool moment_on_lead(struct machine *m);
 /* No faults now. */
 bool moment_is_quiet(void);
 

@@ -421,6 +421,11 @@ static void verb_rewind_leader(const struct words *w)
     moment_rewind(leader(), strtoull(w->word[1], NULL, 10));
 }
 
+static void verb_silent_leaders(const struct words *w)
+{
+    moment_silence(leader(), (unsigned)strtoul(w->word[1], NULL, 10));
+}
+
 static const struct {
     const char *name;
     verb *run;
@@ -444,6 +449,7 @@ static const struct {
     {"backup", verb_backup, 2, false},
     {"fell", verb_fell, 1, true},
     {"rewind-leader", verb_rewind_leader, 2, true},
+    {"silent-leaders", verb_silent_leaders, 2, true},
     {"restore", verb_restore, 2, true},
     {"replace", verb_replace, 2, true},
     {"lose", verb_lose, 3, true},
