@@ -66,18 +66,18 @@ struct strings {
 /* Common properties of the cluster. */
 struct settings {
     char *description;
-    uint32_t enforced_anti_affinity;     /* ClusterEnforcedAntiAffinity */
-    uint32_t group_wait_delay_s;         /* ClusterGroupWaitDelay, after a cold start. */
-    uint32_t resiliency_period_s;        /* ResiliencyDefaultPeriod */
-    uint32_t quarantine_threshold;       /* Losses of a node in an hour; 0: no quarantine. */
+    uint32_t enforced_anti_affinity; /* ClusterEnforcedAntiAffinity */
+    uint32_t group_wait_delay_s;     /* ClusterGroupWaitDelay, after a cold start. */
+    uint32_t resiliency_period_s;    /* ResiliencyDefaultPeriod */
+    uint32_t quarantine_threshold;   /* Losses of a node in an hour; 0: no quarantine. */
     uint32_t quarantine_duration_s;
-    uint32_t never_preempt_priority;     /* MinimumNeverPreemptPriority */
-    uint32_t preemptor_priority;         /* MinimumPreemptorPriority */
+    uint32_t never_preempt_priority; /* MinimumNeverPreemptPriority */
+    uint32_t preemptor_priority;     /* MinimumPreemptorPriority */
     uint32_t drain_on_shutdown;
-    uint32_t parallel_moves;             /* ParallelMoves: limit for a drain or failback. */
-    uint32_t ignore_persistent_state;    /* IgnorePersistentStateOnStartup */
-    uint32_t utc_offset_min;             /* UtcOffset, signed; for failback windows. */
-    uint32_t fencing_required;           /* FencingRequired, for every node. */
+    uint32_t parallel_moves;          /* ParallelMoves: limit for a drain or failback. */
+    uint32_t ignore_persistent_state; /* IgnorePersistentStateOnStartup */
+    uint32_t utc_offset_min;          /* UtcOffset, signed; for failback windows. */
+    uint32_t fencing_required;        /* FencingRequired, for every node. */
 };
 
 /* Where the fencing of a node stands. */
@@ -91,11 +91,11 @@ const char *fencing_state_name(enum fencing_state s); /* "under-way" */
 
 struct fencing {
     enum fencing_state state;
-    bool power_on;     /* Switch the node on again, once it was off. */
-    uint32_t by;       /* Node that uses the fence devices, or did last; 0: none yet. */
-    uint32_t level;    /* Level that is tried, was tried last, or succeeded; 0: none yet. */
-    uint64_t attempt;  /* Index of the command that began the present attempt; 0: none. */
-    struct why why;    /* Reason for its state. */
+    bool power_on;    /* Switch the node on again, once it was off. */
+    uint32_t by;      /* Node that uses the fence devices, or did last; 0: none yet. */
+    uint32_t level;   /* Level that is tried, was tried last, or succeeded; 0: none yet. */
+    uint64_t attempt; /* Index of the command that began the present attempt; 0: none. */
+    struct why why;   /* Reason for its state. */
 };
 
 /* The last lease that a node lost: see lost_lease_cause.c. */
@@ -128,26 +128,26 @@ struct life_facts {
 struct node {
     uint32_t id; /* The raft id, > 0. */
     char *name;
-    char *address;           /* For the other nodes. */
-    char *client_address;    /* For clients that cannot reach `address`; "": none, or level < 3. */
-    char *disk;              /* Identity of its data directory. */
+    char *address;        /* For the other nodes. */
+    char *client_address; /* For clients that cannot reach `address`; "": none, or level < 3. */
+    char *disk;           /* Identity of its data directory. */
     enum node_state state;
-    uint64_t incarnation;    /* Index of the command that added it or last brought it up. */
-    uint64_t renewed_seq;    /* Number of the last renewal accepted in this incarnation. */
-    struct life_facts life;  /* Facts that the node told of this incarnation. */
-    uint64_t since_ms;       /* Stamp of the last change of state. */
-    bool leaving;            /* Orderly stop under way: receives no groups. */
+    uint64_t incarnation;          /* Index of the command that added it or last brought it up. */
+    uint64_t renewed_seq;          /* Number of the last renewal accepted in this incarnation. */
+    struct life_facts life;        /* Facts that the node told of this incarnation. */
+    uint64_t since_ms;             /* Stamp of the last change of state. */
+    bool leaving;                  /* Orderly stop under way: receives no groups. */
     uint32_t level_min, level_max; /* Functional levels that its build knows; 0: not said yet. */
     enum log_state log;
-    bool disk_low;           /* Its disk has no room for more of the log. */
-    bool witness;            /* The node votes and never owns a group. */
-    struct why why;          /* Reason for its state. */
+    bool disk_low;  /* Its disk has no room for more of the log. */
+    bool witness;   /* The node votes and never owns a group. */
+    struct why why; /* Reason for its state. */
     /* Pause and drain; they stay while the node is down. */
     bool paused;
     enum drain_status drain;
-    uint32_t drain_flags;    /* NODE_PAUSE_* of the call. */
-    uint32_t drain_target;   /* Node; 0: as placement chooses. */
-    struct why drain_why;    /* The command that began the drain; index 0: none. */
+    uint32_t drain_flags;  /* NODE_PAUSE_* of the call. */
+    uint32_t drain_target; /* Node; 0: as placement chooses. */
+    struct why drain_why;  /* The command that began the drain; index 0: none. */
     /* Quarantine: how often the node was lost without an orderly stop, in the hour that began at
      * `departures_since_ms`. */
     unsigned departures;
@@ -180,16 +180,16 @@ enum operation_kind {
 /* An operation of a group, which runs or waits in the queue. */
 struct operation {
     enum operation_kind kind;
-    uint64_t id;       /* Index of the command that began it. */
+    uint64_t id; /* Index of the command that began it. */
     uint32_t flags;
     uint32_t target;   /* Node of a move or failover, or of an online elsewhere; 0 otherwise. */
     uint32_t source;   /* Owner when it began. */
     uint64_t resource; /* Id of the resource that it is about; 0: the whole group. */
     uint64_t since_ms;
-    enum cause cause;  /* Why it runs. */
-    bool queued;       /* The operation waits; the group is as if it had none. */
-    enum cause wait;   /* Reason for the wait. */
-    bool returning;    /* The move failed: the group goes back to its source. */
+    enum cause cause; /* Why it runs. */
+    bool queued;      /* The operation waits; the group is as if it had none. */
+    enum cause wait;  /* Reason for the wait. */
+    bool returning;   /* The move failed: the group goes back to its source. */
     bool cancelled;
     uint32_t code;              /* Code of the failed move or cancelled operation; else 0. */
     bool was_persistent_online; /* The group's persistent_online before the call. */
@@ -202,17 +202,17 @@ struct operation {
 struct group {
     uint64_t id; /* Index of the command that created it. */
     char *name;
-    uint32_t owner;            /* Node id, never 0. */
-    uint64_t token;            /* Fencing token: see group_take_token(). */
-    bool persistent_online;    /* The administrator wants the group online. */
+    uint32_t owner;         /* Node id, never 0. */
+    uint64_t token;         /* Fencing token: see group_take_token(). */
+    bool persistent_online; /* The administrator wants the group online. */
     struct operation operation;
-    struct operation next;     /* While one runs: a queued one that waits for its end. */
-    enum group_state state;    /* By group_state_of(); Pending while an operation runs. */
+    struct operation next;  /* While one runs: a queued one that waits for its end. */
+    enum group_state state; /* By group_state_of(); Pending while an operation runs. */
     uint64_t since_ms;
-    struct why why;              /* Reason for its state. */
-    struct placement placement;  /* Decision that gave it its owner. */
-    struct placement nowhere;    /* The decision that no node could take it; why.index 0: none. */
-    uint32_t *preferred;       /* Node ids in order. */
+    struct why why;             /* Reason for its state. */
+    struct placement placement; /* Decision that gave it its owner. */
+    struct placement nowhere;   /* The decision that no node could take it; why.index 0: none. */
+    uint32_t *preferred;        /* Node ids in order. */
     unsigned preferred_count;
     struct resource **resources; /* In order of creation. */
     unsigned resource_count;
@@ -220,13 +220,13 @@ struct group {
     uint64_t failovers_since_ms;
     uint32_t *tried; /* Nodes on which it failed lately, the latest at the end: tried_nodes.h. */
     unsigned tried_count;
-    uint64_t tried_ms;       /* Stamp of the last of these failures. */
-    bool preempted;          /* Taken offline for a group of higher priority. */
-    uint32_t drained_from;   /* Node that a drain moved it from. It may return there. Else 0. */
-    bool drain_failed;       /* A drain's move of it failed: the drain does not try again. */
-    enum cause held;         /* Why the cluster does not start it after a cold start; else NONE. */
-    uint64_t start_at_ms;    /* GroupStartDelay: stamp of its start; 0: not planned. */
-    uint64_t rescue_at_ms;   /* Stamp at which it leaves its owner, which is down; 0: none. */
+    uint64_t tried_ms;     /* Stamp of the last of these failures. */
+    bool preempted;        /* Taken offline for a group of higher priority. */
+    uint32_t drained_from; /* Node that a drain moved it from. It may return there. Else 0. */
+    bool drain_failed;     /* A drain's move of it failed: the drain does not try again. */
+    enum cause held;       /* Why the cluster does not start it after a cold start; else NONE. */
+    uint64_t start_at_ms;  /* GroupStartDelay: stamp of its start; 0: not planned. */
+    uint64_t rescue_at_ms; /* Stamp at which it leaves its owner, which is down; 0: none. */
     uint32_t turn_ms; /* The last part of the wait for `rescue_at_ms`, needed because groups are
                        * placed a few at a time (rescue.c); GROUP_TURN_ONLY: the whole wait. */
     uint64_t failback_at_ms; /* Stamp of its failback to a preferred owner; 0: none. */
@@ -240,14 +240,14 @@ struct group {
     uint32_t failover_threshold; /* 0xFFFFFFFF: number of nodes - 1. */
     uint32_t failover_period_h;
     uint32_t priority;
-    uint32_t auto_failback;              /* AutoFailbackType */
-    uint32_t failback_window_start;      /* Hour; 0xFFFFFFFF: none. */
+    uint32_t auto_failback;         /* AutoFailbackType */
+    uint32_t failback_window_start; /* Hour; 0xFFFFFFFF: none. */
     uint32_t failback_window_end;
-    uint32_t default_owner;              /* Node id; 0xFFFFFFFF: none yet. */
-    struct strings anti_affinity;        /* AntiAffinityClassNames */
-    struct strings affinity;             /* AffinityClassNames */
-    uint32_t cold_start;                 /* ColdStartSetting */
-    uint32_t resiliency_period_s;        /* 0xFFFFFFFF: the cluster's. */
+    uint32_t default_owner;       /* Node id; 0xFFFFFFFF: none yet. */
+    struct strings anti_affinity; /* AntiAffinityClassNames */
+    struct strings affinity;      /* AffinityClassNames */
+    uint32_t cold_start;          /* ColdStartSetting */
+    uint32_t resiliency_period_s; /* 0xFFFFFFFF: the cluster's. */
     uint32_t group_start_delay_ms;
     char *preferred_site;
     struct strings needs; /* "memory=4096", of its node's Capacities. */
@@ -270,22 +270,22 @@ struct resource {
     uint32_t budget_ms;  /* TerminateBudget when it was last started. */
     bool fenced_by_self; /* SelfFencing when it was last started. */
     uint64_t since_ms;
-    struct why why;          /* Reason for its state. */
-    struct why verdict;      /* Recovery from its last failure, or why there was none. */
-    int persistent;          /* -1: inherits the group's; 0 offline; 1 online. */
-    unsigned was_persistent; /* `persistent` + 2 before the running call changed it; else 0. */
-    bool locked;             /* Locked by its handler; ends when it stops or fails. */
-    bool maintenance;        /* Failures are noted, not acted upon. */
-    bool embedded_failure;   /* Something within it failed; only while it is Online. */
-    uint32_t status_code;    /* Result of the last operation: 0 or why it failed. */
-    char *status_text;       /* The handler's words; may be NULL. */
+    struct why why;              /* Reason for its state. */
+    struct why verdict;          /* Recovery from its last failure, or why there was none. */
+    int persistent;              /* -1: inherits the group's; 0 offline; 1 online. */
+    unsigned was_persistent;     /* `persistent` + 2 before the running call changed it; else 0. */
+    bool locked;                 /* Locked by its handler; ends when it stops or fails. */
+    bool maintenance;            /* Failures are noted, not acted upon. */
+    bool embedded_failure;       /* Something within it failed; only while it is Online. */
+    uint32_t status_code;        /* Result of the last operation: 0 or why it failed. */
+    const char *status_text;     /* The handler's words; may be NULL. */
     struct resource **providers; /* Resources that it depends on, each once. */
     unsigned provider_count;
     uint32_t *expression; /* Over `providers`; NULL: all of them. */
     unsigned expression_len;
-    uint32_t *possible;          /* Possible owners, ascending; NULL: all nodes. */
+    uint32_t *possible; /* Possible owners, ascending; NULL: all nodes. */
     unsigned possible_count;
-    uint32_t *refused;           /* Nodes on which it cannot come online, ascending. */
+    uint32_t *refused; /* Nodes on which it cannot come online, ascending. */
     unsigned refused_count;
     struct property *properties; /* Private ones, in the order set. */
     unsigned property_count;
@@ -295,7 +295,7 @@ struct resource {
     unsigned in_force_count;
     /* Common properties (docs/properties.md for each). Milliseconds. */
     char *description;
-    uint32_t restart_action;    /* 0 never, 1 restart, 2 restart then fail over. */
+    uint32_t restart_action; /* 0 never, 1 restart, 2 restart then fail over. */
     uint32_t restart_threshold;
     uint32_t restart_period_ms;
     uint32_t restart_delay_ms;

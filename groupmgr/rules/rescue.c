@@ -81,6 +81,20 @@ static void group_lose_owner(struct cluster *c, struct group_record *g, enum cau
     }
 }
 
+/* As group_lose_owner(), for a group that must wait for its turn. Such groups are thousands, so
+ * each is settled at once, while its memory is in the cache, and not at the end of the command. */
+static void group_lose_owner_and_settle(struct cluster *c, struct group_record *g, enum cause cause,
+                                        uint64_t turn_ms)
+{
+    bool listed = g->touched;
+
+    assert(turn_ms > 0);
+    g->touched = true; /* Keeps group_touch() from listing it. */
+    group_lose_owner(c, g, cause, turn_ms);
+    group_settle(c, g);
+    g->touched = listed;
+}
+
 /* A lost node may have owned all 8,192 groups. To place and start them all in one command may take
  * a busy machine longer than a lease. So the GROUPS_A_TURN groups of the highest priority are
  * placed at once, and as many more every TURN_MS. */
@@ -114,7 +128,10 @@ void groups_lose_owner(struct cluster *c, struct node_record *n, enum cause caus
         if (i + 2 < count)
             group_prefetch(groups[i + 1], groups[i + 2]);
         turn_ms = placing_delay_ms(c, groups, i, turn_ms);
-        group_lose_owner(c, groups[i], cause, turn_ms);
+        if (turn_ms > 0)
+            group_lose_owner_and_settle(c, groups[i], cause, turn_ms);
+        else
+            group_lose_owner(c, groups[i], cause, 0);
     }
     free(groups);
 }

@@ -387,6 +387,19 @@ void resource_rename(struct cluster *c, struct resource_record *r, const char *n
     digest_touch(c, &r->tracked);
 }
 
+/* Nearly all resources that run have this text. They share it: freeing a copy for each of a lost
+ * node's 65,536 resources would hold up the loop for 6 ms. */
+static const char online_text[] = "online";
+
+void resource_set_text(struct resource *r, const char *text)
+{
+    const char *former = r->status_text;
+
+    r->status_text = text != NULL && strcmp(text, online_text) == 0 ? online_text : xstrdup(text);
+    if (former != online_text)
+        free((char *)(uintptr_t)former);
+}
+
 static void resource_free(struct cluster *c, struct resource_record *r)
 {
     for (unsigned i = 0; i < r->resource.property_count; i++)
@@ -397,7 +410,7 @@ static void resource_free(struct cluster *c, struct resource_record *r)
     free(r->resource.in_force);
     event_name_free(&c->events, r->resource.name);
     free(r->resource.type);
-    free(r->resource.status_text);
+    resource_set_text(&r->resource, NULL);
     free(r->resource.providers);
     free(r->resource.expression);
     free(r->resource.possible);

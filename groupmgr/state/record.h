@@ -232,6 +232,8 @@ void node_rename(struct cluster *c, struct node_record *n, const char *name);
 /* No other group or resource may have `name`. */
 void group_rename(struct cluster *c, struct group_record *g, const char *name);
 void resource_rename(struct cluster *c, struct resource_record *r, const char *name);
+/* Set `status_text` to a copy of `text`, which may be NULL. */
+void resource_set_text(struct resource *r, const char *text);
 /* Remove a node that owns nothing and that no list names any more. */
 void node_remove(struct cluster *c, struct node_record *n);
 /* A group must be empty, a resource without dependents. */

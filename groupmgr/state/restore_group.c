@@ -225,7 +225,7 @@ static bool resource_read_life(struct field_reader *r, struct resource_record *r
     res->maintenance = read_bool(r, "maintenance");
     res->embedded_failure = read_bool(r, "embedded_failure");
     res->status_code = read_u32(r, "status_code");
-    res->status_text = xstrdup(read_str(r, "status_text"));
+    resource_set_text(res, read_str(r, "status_text"));
     record->plan = (enum plan)read_uint(r, "plan", PLAN_CYCLE);
     record->plan_cause = (enum cause)read_uint(r, "plan_cause", CAUSE_COUNT - 1);
     record->waits = read_bool(r, "waits");

@@ -115,7 +115,7 @@ static void resource_event(struct cluster *c, const struct resource_record *r,
 
     if (!resource_is_pending(r)) { /* Tell how the start or stop ended, or why it failed. */
         e.code = res->status_code;
-        e.text = res->status_text;
+        e.text = (char *)(uintptr_t)res->status_text;
     }
     event_record(c, &e);
 }
@@ -161,8 +161,7 @@ static void resource_move(struct cluster *c, struct resource_record *r, enum res
     else if (next == RESOURCE_ONLINE && r->plan == PLAN_START)
         r->plan = PLAN_NONE;
     if (!resource_is_pending(r)) {
-        free(res->status_text);
-        res->status_text = xstrdup(text);
+        resource_set_text(res, text);
         res->status_code = code;
     }
     if (resource_runs(r)) /* The resource was started: a cold start no longer
