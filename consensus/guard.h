@@ -114,9 +114,10 @@
  *    stay in use. libraft's table of entries in use then grows with each later entry (log.c,
  *    refsInit), to the limit of heap.h. Therefore a server that is sent no entries any more is sent
  *    three messages that say nothing: nudge.c.
- * 27. A pre-vote is granted with the next term, which has not begun. If the candidate is a follower
- *    again by then, it may take that term over (recv_request_vote_result.c reads a candidate's
- *    field in any state), and so depose a working leader. Therefore such an answer is dropped.
+ * 27. A pre-vote is granted or refused with the next term, which has not begun. If the candidate is
+ *    a follower again by then, it may take that term over (recv_request_vote_result.c reads a
+ *    candidate's field in any state), and so depose a working leader. Therefore such an answer is
+ *    dropped.
  *
  * Loop thread only. */
 #ifndef HOLDFAST_CONSENSUS_GUARD_H

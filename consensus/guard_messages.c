@@ -304,11 +304,11 @@ static void recv_result(struct guard *g, struct raft_io *io, struct raft_message
     g->recv(io, message);
 }
 
-/* Return whether a message grants a pre-vote that is over: see guard.h, 27. */
+/* Return whether a message answers a pre-vote that is over: see guard.h, 27. */
 static bool is_late_pre_vote(struct raft *r, const struct raft_message *m)
 {
     return m->type == RAFT_REQUEST_VOTE_RESULT && m->request_vote_result.pre_vote &&
-           m->request_vote_result.vote_granted && raft_state(r) != RAFT_CANDIDATE;
+           raft_state(r) != RAFT_CANDIDATE;
 }
 
 static void take(struct guard *g, struct raft_message *message)

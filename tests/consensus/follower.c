@@ -143,3 +143,20 @@ Test(follower, an_entry_that_comes_back_while_its_first_copy_is_in_use_ends_the_
     cr_expect_eq(status, WORLD_FATAL, "status %d", status);
     world_teardown(&f.world);
 }
+
+/* The follower asked for pre-votes while it heard no leader, and is refused late. */
+Test(follower, a_late_refusal_of_a_pre_vote_does_not_raise_the_term)
+{
+    struct follower f;
+
+    setup(&f, 0);
+    raft_term term = raft_current_term(f.raft);
+    struct raft_message refusal = {
+        .type = RAFT_REQUEST_VOTE_RESULT,
+        .server_id = 2,
+        .server_address = f.world.nodes[1].address,
+        .request_vote_result = {.version = 2, .term = term + 1, .pre_vote = true}};
+    guard_recv(f.raft->io, &refusal);
+    cr_expect_eq(raft_current_term(f.raft), term);
+    world_teardown(&f.world);
+}
