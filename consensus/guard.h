@@ -118,6 +118,9 @@
  *    a follower again by then, it may take that term over (recv_request_vote_result.c reads a
  *    candidate's field in any state), and so depose a working leader. Therefore such an answer is
  *    dropped.
+ * 28. A snapshot that comes while another one is being installed is ignored, and never freed
+ *    (replication.c, replicationInstallSnapshot). A leader sends a large snapshot several times,
+ *    since the follower rejects heartbeats until it has one. Therefore the guard drops it.
  *
  * Loop thread only. */
 #ifndef HOLDFAST_CONSENSUS_GUARD_H

@@ -215,8 +215,13 @@ static void hear_term(const struct guard *g, const struct raft_message *m)
         g->reached(m->server_id, term, 0, g->reached_data);
 }
 
-static bool has_room(const struct guard *g, const struct raft_install_snapshot *s)
+/* Return whether raft may be given a snapshot from the leader: see guard.h, 10 and 28. */
+static bool can_install(const struct guard *g, const struct raft_install_snapshot *s)
 {
+    const struct raft *r = g->io->data;
+
+    if (r->snapshot.installing)
+        return false;
     return g->has_room == NULL || g->has_room(s->data.len, g->room_data);
 }
 
@@ -318,7 +323,7 @@ static void take(struct guard *g, struct raft_message *message)
     /* A leader that is closing has freed what it knew of its followers. */
     if (g->held || g->closed != NULL || is_late_pre_vote(io->data, message) ||
         !precedence_admits(&g->longest, io->data, message) ||
-        (message->type == RAFT_INSTALL_SNAPSHOT && !has_room(g, &message->install_snapshot))) {
+        (message->type == RAFT_INSTALL_SNAPSHOT && !can_install(g, &message->install_snapshot))) {
         message_free(message);
         return;
     }

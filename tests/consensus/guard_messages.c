@@ -439,6 +439,23 @@ Test(guard_messages, no_snapshot_is_installed_while_one_is_taken)
     fake_close(&f);
 }
 
+/* libraft would ignore it, and not free it. */
+Test(guard_messages, a_snapshot_that_comes_while_one_is_installed_is_dropped)
+{
+    struct fake f;
+
+    fake_open(&f);
+    received = 0;
+    f.io.start(&f.io, 10, NULL, on_recv);
+    f.raft.snapshot.installing = true;
+    install(&f);
+    cr_assert_eq(received, 0);
+    f.raft.snapshot.installing = false;
+    install(&f);
+    cr_assert_eq(received, 1);
+    fake_close(&f);
+}
+
 /* As libraft answers a snapshot of a former term. */
 static void answer_anything(struct raft_io *io, struct raft_message *m)
 {
