@@ -96,6 +96,7 @@ static void on_turn_end(uv_check_t *handle)
         return;
     state_machine_go_on(c);
     guard_watch(c->guard);
+    snapshot_replace_if_unreadable(c);
     election_round_on_turn(&c->round, &c->raft);
     watch_leadership(c);
     proposals_flush(c);

@@ -47,6 +47,7 @@ struct consensus {
     char *cluster, *address, *disk; /* Owned copies for the transport. */
     char *dir;
     uint64_t snapshot_retry_ms; /* Take no snapshot before this time; 0: no limit. */
+    uint64_t replace_next_ms;   /* Replace no unreadable snapshot before this time. */
     unsigned unclosed;          /* Checks in a row that found a full segment still open. */
     bool is_low;                /* Last answer of consensus_is_low() while the disk answered. */
 
@@ -130,6 +131,9 @@ void image_make(struct consensus *c, struct bytes *image);
 bool snapshot_disk_answers(const struct consensus *c);
 /* Return whether there is room for a snapshot of `bytes`; log it once if not. */
 bool snapshot_has_room(struct consensus *c, size_t bytes);
+/* Take a snapshot soon if the one on the disk could not be read for a follower. Called in each
+ * turn. */
+void snapshot_replace_if_unreadable(struct consensus *c);
 /* Have raft ask for a snapshot again after a while, because this one could not be taken. */
 void snapshot_try_later(struct consensus *c);
 /* Note that a snapshot of `bytes` was taken at `position`. `applied`: bytes of the log applied

@@ -121,6 +121,10 @@
  * 28. A snapshot that comes while another one is being installed is ignored, and never freed
  *    (replication.c, replicationInstallSnapshot). A leader sends a large snapshot several times,
  *    since the follower rejects heartbeats until it has one. Therefore the guard drops it.
+ * 29. A snapshot is sent as it is on the disk. A follower replaces its log by one that has rotted,
+ *    and is lost, too. If the snapshot cannot be read, libraft frees pointers that it never set
+ *    (legacy.c, legacyLoadSnapshotCb). Therefore the guard checks what was read, and in both cases
+ *    sends nothing. The leader takes a new snapshot: guard_take_snapshot_fault().
  *
  * Loop thread only. */
 #ifndef HOLDFAST_CONSENSUS_GUARD_H
@@ -194,6 +198,10 @@ uint64_t guard_arrived_ms(const struct guard *g, raft_index index);
 
 /* Return whether a snapshot of this node's own state is being written. */
 bool guard_is_taking_snapshot(const struct guard *g);
+
+/* Get libraft's code for why the newest snapshot could not be sent to a follower, and forget it.
+ * 0: no read has failed since the last call. See 29. */
+int guard_take_snapshot_fault(struct guard *g);
 
 /* Announce that the next snapshot of this node's own state has no bytes yet when raft asks to write
  * it. The guard then holds it until guard_give_image(). */

@@ -9,6 +9,7 @@
 #include "base/memory.h"
 #include "consensus/guard_private.h"
 #include "consensus/heap.h"
+#include "consensus/image.h"
 #include "consensus/segments.h"
 
 enum {
@@ -565,6 +566,44 @@ struct guarded_get {
     struct guarded_get *next;
 };
 
+static bool is_intact(const struct raft_snapshot *s)
+{
+    const uint8_t *state;
+    uint64_t position;
+    size_t len;
+
+    return image_open(s->bufs[0].base, s->bufs[0].len, &position, &state, &len);
+}
+
+/* Answer raft's request with an empty snapshot, which guard_io_send() does not send: libraft must
+ * not be told of an error (guard.h, 29). Takes `read`; its fields are set only if `status` is 0. */
+static void get_in_vain(struct guard *g, struct raft_io_snapshot_get *user,
+                        raft_io_snapshot_get_cb cb, struct raft_snapshot *read, int status)
+{
+    struct raft_snapshot *empty = raft_calloc(1, sizeof *empty);
+    struct raft_buffer *buffer = raft_calloc(1, sizeof *buffer);
+
+    if (empty == NULL || buffer == NULL)
+        guard_die(g, "reading a snapshot for a follower", RAFT_NOMEM);
+    if (status == 0)
+        snapshot_free(read);
+    else
+        raft_free(read);
+    *empty = (struct raft_snapshot){.index = UINT64_MAX, .bufs = buffer, .n_bufs = 1};
+    g->snapshot_fault = status != 0 ? status : RAFT_CORRUPT;
+    g->withholding = true;
+    cb(user, empty, 0);
+    g->withholding = false;
+}
+
+int guard_take_snapshot_fault(struct guard *g)
+{
+    int fault = g->snapshot_fault;
+
+    g->snapshot_fault = 0;
+    return fault;
+}
+
 static void get_done(struct raft_io_snapshot_get *req, struct raft_snapshot *snapshot, int status)
 {
     enum { IDLE_SHARE = 10, PAUSE_MS_MAX = 5000 };
@@ -577,7 +616,10 @@ static void get_done(struct raft_io_snapshot_get *req, struct raft_snapshot *sna
     g->getting = false;
     g->get_next_ms = now + (pause_ms < PAUSE_MS_MAX ? pause_ms : PAUSE_MS_MAX);
     free(get);
-    cb(user, snapshot, status);
+    if (status == 0 && is_intact(snapshot))
+        cb(user, snapshot, 0);
+    else
+        get_in_vain(g, user, cb, snapshot, status);
 }
 
 void guard_go_on_getting(struct guard *g, bool all)

@@ -477,7 +477,7 @@ int guard_io_send(struct raft_io *io, struct raft_io_send *req, const struct raf
     struct guard *g = guard_of(io);
     struct raft_message corrected;
 
-    if (g->closed != NULL)
+    if (g->closed != NULL || g->withholding)
         return RAFT_CANCELED; /* libraft then frees the message. */
     if (g->held) {            /* Only a lone voter sends anything while held. */
         cb(req, RAFT_CANCELED);

@@ -78,6 +78,8 @@ struct guard {
     struct guarded_get *gets, **gets_tail; /* Reads of snapshots for followers that wait. */
     bool getting;                          /* One is being read. */
     uint64_t get_next_ms;                  /* Do not begin the next one before. */
+    bool withholding;                      /* raft is being given an empty one: send nothing. */
+    int snapshot_fault;                    /* See guard_take_snapshot_fault(). */
     raft_io_close_cb closed;               /* raft's callback; NULL: closing has not begun. */
     uint32_t sizes[SIZES_KEPT];            /* Bytes of entry `index`, at index % SIZES_KEPT. */
     size_t turn_bytes;                     /* Bytes applied in this turn, */

@@ -89,6 +89,21 @@ static void image_give(struct consensus *c, const struct bytes *image, struct ra
     *n_bufs = 1;
 }
 
+void snapshot_replace_if_unreadable(struct consensus *c)
+{
+    enum { AGAIN_MS = 5000 };
+    int fault = guard_take_snapshot_fault(c->guard);
+
+    if (fault == 0 || clock_boot_ms() < c->replace_next_ms)
+        return;
+    c->replace_next_ms = clock_boot_ms() + AGAIN_MS;
+    log_error("raft",
+              "the newest snapshot in %s cannot be read for another node (%s): taking a new one. "
+              "Check this node's disk",
+              c->dir, raft_strerror(fault));
+    consensus_measure(c);
+}
+
 void snapshot_try_later(struct consensus *c)
 {
     put_off(c, NO_ROOM_MS);

@@ -411,6 +411,55 @@ Test(cluster, a_node_that_lags_too_far_is_sent_a_snapshot)
     world_teardown(&w);
 }
 
+/* Flip a bit in the middle of each file of the snapshots of `n`: of the metadata, or the data. */
+static void rot_snapshots(const struct node *n, bool metadata)
+{
+    char path[256];
+    size_t len;
+
+    for (unsigned i = 0; file_find(n->dir, "snapshot-", "", i, path, sizeof path); i++) {
+        if ((strstr(path, ".meta") != NULL) != metadata)
+            continue;
+        uint8_t *data = file_read(path, &len);
+        data[len / 2] ^= 1;
+        file_write(path, data, len);
+        free(data);
+    }
+}
+
+static void catch_up_despite_rot(bool metadata)
+{
+    struct world w;
+    char command[16];
+    unsigned count = 0;
+
+    world_setup(&w, 3, NULL);
+    w.threshold = 8;
+    w.trailing = 2;
+    node_open(&w.nodes[0]);
+    node_open(&w.nodes[1]);
+    while (consensus_snapshots(world_elect(&w)->consensus) <= 2) {
+        snprintf(command, sizeof command, "command %u", count++);
+        commit(&w, command);
+    }
+    struct node *leader = world_elect(&w);
+    RUN_UNTIL(&w, !guard_is_taking_snapshot(leader->consensus->guard));
+    rot_snapshots(leader, metadata);
+    node_open(&w.nodes[2]);
+    RUN_UNTIL(&w, w.nodes[2].applied_position >= count && all_equal(&w));
+    world_teardown(&w);
+}
+
+Test(cluster, a_snapshot_that_has_rotted_is_taken_anew_and_not_sent)
+{
+    catch_up_despite_rot(false);
+}
+
+Test(cluster, a_snapshot_that_cannot_be_read_is_taken_anew)
+{
+    catch_up_despite_rot(true);
+}
+
 Test(cluster, leadership_is_handed_over)
 {
     struct world w;
