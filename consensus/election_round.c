@@ -15,11 +15,22 @@ static unsigned within(unsigned least, unsigned most)
     return least + draw % (most - least + 1);
 }
 
+/* Let the time-out of a follower run out now. A leader's message sets it anew, as always. */
+static void stand_at_once(struct raft *raft)
+{
+    raft_time ms = raft->follower_state.randomized_election_timeout;
+
+    raft->election_timer_start -= ms < raft->election_timer_start ? ms : raft->election_timer_start;
+}
+
 void election_round_on_turn(struct election_round *r, struct raft *raft)
 {
     unsigned t = raft->election_timeout;
     unsigned timeout;
 
+    if (raft->state == RAFT_FOLLOWER && r->led_term != 0 && r->led_term == raft->current_term)
+        stand_at_once(raft);
+    r->led_term = raft->state == RAFT_LEADER ? raft->current_term : 0;
     if (raft->state != RAFT_CANDIDATE) {
         r->candidate = false;
         return;

@@ -14,6 +14,11 @@
  *   3T/4. Later rounds keep libraft's own time-out, since writing a vote to the disk may take
  * longer than the short one.
  *
+ * A leader that has heard no majority for T steps down, and then asks for pre-votes at once. Its
+ * last heartbeats may still be on their way, since TCP repeats them. They make the others wait T to
+ * 2T anew, for a leader that is none. Its request follows them on the same connection, and ends
+ * that wait (forget_leader.h).
+ *
  * This is safe because raft's safety does not depend on time (Raft thesis, section 3.9). These
  * time-outs determine how long an election may take, which node/config.c compares with the lease
  * (check_timing()). Loop thread. */
@@ -26,6 +31,7 @@
 struct election_round {
     raft_time began_ms; /* When the round last seen began, */
     raft_term term;     /* and its term: two can begin in one millisecond. */
+    raft_term led_term; /* Term that this node led at the end of the last turn; 0: it did not. */
     bool candidate;     /* This node was one at the end of the last turn. */
     bool voted;         /* A real round of this election has been shortened. */
 };

@@ -18,6 +18,14 @@ static bool votes(const struct raft *raft)
     return false;
 }
 
+/* Forget the leader as convertClearFollower() does. */
+static void forget(struct raft *raft)
+{
+    raft_free(raft->follower_state.current_leader.address);
+    raft->follower_state.current_leader.address = NULL;
+    raft->follower_state.current_leader.id = 0;
+}
+
 void forget_leader_on_turn(const struct forget_leader *s, struct raft *raft, bool waits,
                            uint64_t now_ms)
 {
@@ -25,8 +33,13 @@ void forget_leader_on_turn(const struct forget_leader *s, struct raft *raft, boo
         now_ms - s->heard_ms < raft->election_timeout || raft->snapshot.installing ||
         (votes(raft) && !waits))
         return;
-    /* As convertClearFollower() does. */
-    raft_free(raft->follower_state.current_leader.address);
-    raft->follower_state.current_leader.address = NULL;
-    raft->follower_state.current_leader.id = 0;
+    forget(raft);
+}
+
+void forget_leader_if_candidate(struct raft *raft, const struct raft_message *request)
+{
+    if (raft->state == RAFT_FOLLOWER &&
+        raft->follower_state.current_leader.id == request->server_id &&
+        request->request_vote.term > raft->current_term)
+        forget(raft);
 }

@@ -1,4 +1,4 @@
-/* Makes a server that does not stand for election forget a leader that is silent.
+/* Makes a follower forget a leader that is silent or has stepped down, where libraft does not.
  *
  * In libraft, a server forgets its leader only when its election time-out has passed and it stands
  * for election (timeout.c, timeoutFollower). A server that does not stand, since it does not vote
@@ -8,7 +8,11 @@
  * voter and has not been sent the entry that says so (guard.h, 17).
  *
  * So such a server forgets a leader that it has not heard for an election time-out. That is when
- * the first voter may ask for its vote (Raft thesis, section 4.2.3). Loop thread. */
+ * the first voter may ask for its vote (Raft thesis, section 4.2.3).
+ *
+ * libraft also refuses its vote to the very server that it takes for the leader. But a server that
+ * asks for votes in a later term has stepped down. So every follower forgets its leader then.
+ * Loop thread. */
 #ifndef HOLDFAST_CONSENSUS_FORGET_LEADER_H
 #define HOLDFAST_CONSENSUS_FORGET_LEADER_H
 
@@ -25,5 +29,7 @@ void forget_leader_hear(struct forget_leader *s, const struct raft_message *mess
 /* Call it at the end of every turn of the loop. `waits`: this server lets another one lead. */
 void forget_leader_on_turn(const struct forget_leader *s, struct raft *raft, bool waits,
                            uint64_t now_ms);
+/* Call it before raft is given `request`, a RequestVote. */
+void forget_leader_if_candidate(struct raft *raft, const struct raft_message *request);
 
 #endif

@@ -154,6 +154,7 @@ static void recv_vote_request(struct guard *g, struct raft_io *io, struct raft_m
     for (unsigned i = 0; i < c->n; i++)
         if (c->servers[i].id == ((struct raft *)io->data)->id)
             self = &c->servers[i];
+    forget_leader_if_candidate(io->data, message);
     int role = self != NULL ? self->role : RAFT_VOTER;
     if (self != NULL)
         self->role = RAFT_VOTER;

@@ -73,3 +73,30 @@ Test(election_round, a_new_election_begins_anew)
     election_round_on_turn(&r, &raft);
     expect(&raft, T / 4, T * 3 / 4);
 }
+
+/* The leader of term 5 becomes a follower in `term`. Returns when it stands for election. */
+static raft_time stands_after_leading(raft_time at_ms, raft_term term)
+{
+    struct raft raft = {.state = RAFT_LEADER, .current_term = 5, .election_timeout = T};
+    struct election_round r = {0};
+
+    election_round_on_turn(&r, &raft);
+    raft.state = RAFT_FOLLOWER;
+    raft.current_term = term;
+    raft.election_timer_start = at_ms;
+    raft.follower_state.randomized_election_timeout = UNTOUCHED;
+    election_round_on_turn(&r, &raft);
+    election_round_on_turn(&r, &raft);
+    cr_assert_eq(raft.follower_state.randomized_election_timeout, UNTOUCHED);
+    return raft.election_timer_start + UNTOUCHED;
+}
+
+Test(election_round, a_leader_that_has_lost_its_majority_stands_at_once)
+{
+    cr_expect_eq(stands_after_leading(5000, 5), 5000);
+}
+
+Test(election_round, a_leader_that_hears_of_a_later_term_waits)
+{
+    cr_expect_eq(stands_after_leading(5000, 6), 5000 + UNTOUCHED);
+}

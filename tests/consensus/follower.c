@@ -12,12 +12,15 @@ struct follower {
     struct node *node;
     struct raft *raft;
     struct raft_append_entries_result answer; /* The last one. */
+    bool granted;                             /* The last vote or pre-vote. */
 };
 
 static void on_sent(const struct raft_message *m, void *data)
 {
     if (m->type == RAFT_APPEND_ENTRIES_RESULT)
         ((struct follower *)data)->answer = m->append_entries_result;
+    else if (m->type == RAFT_REQUEST_VOTE_RESULT)
+        ((struct follower *)data)->granted = m->request_vote_result.vote_granted;
 }
 
 static void follower_open(struct follower *f)
@@ -158,5 +161,35 @@ Test(follower, a_late_refusal_of_a_pre_vote_does_not_raise_the_term)
         .request_vote_result = {.version = 2, .term = term + 1, .pre_vote = true}};
     guard_recv(f.raft->io, &refusal);
     cr_expect_eq(raft_current_term(f.raft), term);
+    world_teardown(&f.world);
+}
+
+/* Server `id`, whose log is long enough, asks for a pre-vote for `term`. */
+static bool grants_pre_vote(struct follower *f, raft_id id, raft_term term)
+{
+    struct raft_message m = {.type = RAFT_REQUEST_VOTE,
+                             .server_id = id,
+                             .server_address = f->world.nodes[id - 1].address,
+                             .request_vote = {.version = 2,
+                                              .term = term,
+                                              .candidate_id = id,
+                                              .last_log_index = 100,
+                                              .last_log_term = 2,
+                                              .pre_vote = true}};
+
+    guard_recv(f->raft->io, &m);
+    return f->granted;
+}
+
+Test(follower, a_leader_that_asks_for_votes_is_no_leader_any_more)
+{
+    struct follower f;
+
+    setup(&f, 0);
+    append(&f, 2, after(1, 1), plain(2), 1);
+    cr_expect_not(grants_pre_vote(&f, 3, 3), "there is a leader");
+    cr_expect_not(grants_pre_vote(&f, 2, 2), "this one is from before it was elected");
+    cr_expect(grants_pre_vote(&f, 2, 3));
+    cr_expect(grants_pre_vote(&f, 3, 3));
     world_teardown(&f.world);
 }
