@@ -251,6 +251,9 @@ unsigned lease_length_pulse_ms(const struct pulse *p)
     const struct config_timing *t = &p->config.config->timing;
     uint32_t lease_ms = pulse_lease_ms(p);
 
+    /* The leader may have told the length while this copy does not have the life yet. */
+    if (p->most_ms != 0 && p->most_ms < lease_ms)
+        lease_ms = p->most_ms;
     if (lease_ms >= t->lease_ms || lease_ms / RENEWALS >= t->pulse_ms)
         return t->pulse_ms;
     return lease_ms > RENEWALS ? lease_ms / RENEWALS : 1;

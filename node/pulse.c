@@ -441,6 +441,7 @@ void pulse_extend_lease(struct pulse *p, uint64_t sent_ms, uint32_t lease_ms)
 
     if (lease_ms > p->most_ms)
         p->most_ms = lease_ms;
+    keep_pace(p);
     if (end_ms <= p->lease_end_ms) /* Known before, from the log or the leader. */
         return;
     /* Regular pulses leave far more time: something was in the way, mostly an election. */

@@ -200,6 +200,27 @@ Test(pulse, a_life_that_is_gone_on_with_keeps_its_length)
     world_teardown(&w);
 }
 
+/* The read with which a daemon joins may take long: its log is long, or its disk is slow. */
+Test(pulse, a_life_is_renewed_at_its_own_pace_before_the_daemon_has_joined)
+{
+    struct world w;
+
+    begin(&w);
+    uint64_t incarnation = w.incarnation, length_ms = lease_ms(&w);
+    w.config.timing.lease_ms = 100000;
+    w.config.timing.pulse_ms = 10000;
+    world_restart(&w);
+    RUN_UNTIL(&w, consensus_position(w.consensus) > 0 && consensus_is_settled(w.consensus));
+    w.pulse->join_under_way = true;
+    unsigned leases = w.leases;
+    pulse_join(w.pulse, incarnation);
+    lead_tick(w.pulse, clock_boot_ms());
+    RUN_UNTIL(&w, w.leases > leases);
+    cr_assert_eq(w.joined, 1);
+    cr_assert_lt(uv_timer_get_due_in(&w.pulse->timer), length_ms / 4);
+    world_teardown(&w);
+}
+
 Test(pulse, an_old_life_that_is_over_is_told_so)
 {
     struct world w;
