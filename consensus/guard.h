@@ -125,6 +125,11 @@
  *    and is lost, too. If the snapshot cannot be read, libraft frees pointers that it never set
  *    (legacy.c, legacyLoadSnapshotCb). Therefore the guard checks what was read, and in both cases
  *    sends nothing. The leader takes a new snapshot: guard_take_snapshot_fault().
+ * 30. A tick sends no heartbeat to a follower that was sent anything lately. The next tick takes
+ *    that follower for unreachable, since it has not answered in between (timeout.c,
+ *    checkContactQuorum), and from then on sends it entries only with heartbeats. So an idle
+ *    cluster commits up to a heartbeat late, and renewals of leases miss their pulses. Therefore
+ *    each tick sends heartbeats to all.
  *
  * Loop thread only. */
 #ifndef HOLDFAST_CONSENSUS_GUARD_H

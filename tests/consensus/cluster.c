@@ -460,6 +460,51 @@ Test(cluster, a_snapshot_that_cannot_be_read_is_taken_anew)
     catch_up_despite_rot(true);
 }
 
+static struct {
+    raft_io_tick_cb tick; /* libraft's. */
+    unsigned sent;        /* AppendEntries in the present tick. */
+    unsigned count;       /* Ticks as leader. */
+} ticks;
+
+static void count_sent(const struct raft_message *m, void *data)
+{
+    (void)data;
+    ticks.sent += m->type == RAFT_APPEND_ENTRIES;
+}
+
+static void expect_heartbeats(struct raft_io *io)
+{
+    bool led = raft_state(io->data) == RAFT_LEADER;
+
+    ticks.sent = 0;
+    ticks.tick(io);
+    if (!led || raft_state(io->data) != RAFT_LEADER)
+        return;
+    cr_assert_eq(ticks.sent, 2);
+    ticks.count++;
+}
+
+/* The next tick takes a follower that has not answered since this one for unreachable. */
+Test(cluster, each_tick_sends_heartbeats_also_just_after_entries)
+{
+    struct world w;
+
+    world_setup(&w, 3, NULL);
+    open_all(&w);
+    for (unsigned i = 0; i < w.count; i++) {
+        struct guard *g = w.nodes[i].consensus->guard;
+        ticks.tick = g->tick;
+        g->tick = expect_heartbeats;
+        guard_on_send(g, count_sent, NULL);
+    }
+    for (unsigned i = 0; ticks.count < 5; i++) {
+        char command[24];
+        snprintf(command, sizeof command, "command %u", i);
+        commit(&w, command);
+    }
+    world_teardown(&w);
+}
+
 Test(cluster, leadership_is_handed_over)
 {
     struct world w;
