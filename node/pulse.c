@@ -470,16 +470,19 @@ bool pulse_sent_time(const struct pulse *p, uint64_t seq, uint64_t *ret_ms)
 }
 
 /* Fall into step with the leader: send the next renewal shortly before its next pulse, so that it
- * waits there for a moment and not for up to a whole pulse. Do not do so if that would delay the
- * renewal: many extra pulses would then delay it for ever. */
+ * waits there for a moment and not for up to a whole pulse. Count from when this pulse came to the
+ * log, since the disk delays only its commit. If that puts the renewal off by much, send one now as
+ * well: many extra pulses would otherwise put it off for ever. */
 static void follow_step(struct pulse *p)
 {
     unsigned ms = lease_length_pulse_ms(p);
-    unsigned next_ms = ms - ms / 8;
+    uint64_t due_ms = arrived_ms(p) + ms - ms / 8, now = clock_boot_ms();
 
-    if (!p->closing && !consensus_is_leader(p->consensus) &&
-        clock_boot_ms() + next_ms <= p->renewed_ms + ms + ms / 2)
-        uv_timer_start(&p->timer, on_timer, next_ms, ms);
+    if (p->closing || consensus_is_leader(p->consensus) || due_ms <= now)
+        return;
+    if (due_ms > p->renewed_ms + ms + ms / 2)
+        on_timer(&p->timer);
+    uv_timer_start(&p->timer, on_timer, due_ms - now, ms);
 }
 
 static void on_pulse(struct pulse *p, const struct command *cmd)

@@ -5,6 +5,7 @@
 
 #include "base/clock.h"
 #include "base/error.h"
+#include "consensus/consensus_private.h"
 #include "net/msgpack.h"
 #include "tests/node/world.h"
 
@@ -219,6 +220,39 @@ Test(pulse, a_life_is_renewed_at_its_own_pace_before_the_daemon_has_joined)
     cr_assert_eq(w.joined, 1);
     cr_assert_lt(uv_timer_get_due_in(&w.pulse->timer), length_ms / 4);
     world_teardown(&w);
+}
+
+/* Have this node, as a follower, apply a pulse that came to its log `came_ms` ago. It sent its last
+ * renewal `sent_ms` ago. Returns when it will send the next one. */
+static uint64_t renews_after_pulse_ms(unsigned came_ms, unsigned sent_ms)
+{
+    struct world w;
+
+    begin(&w);
+    w.config.timing = (struct config_timing){100000, 8000, 150, 30, 30};
+    w.pulse->incarnation++; /* The state has no length for this one: the file's counts. */
+    w.pulse->most_ms = 0;
+    w.consensus->held = true;
+    w.consensus->arrived_ms = clock_boot_ms() - came_ms;
+    w.pulse->renewed_ms = clock_boot_ms() - sent_ms;
+    pulse_on_command(w.pulse, &(struct command){.kind = COMMAND_PULSE}, &(struct reply){0});
+    uint64_t ms = uv_timer_get_due_in(&w.pulse->timer);
+    world_teardown(&w);
+    return ms;
+}
+
+Test(pulse, a_follower_that_renewed_just_after_a_pulse_falls_into_step)
+{
+    uint64_t ms = renews_after_pulse_ms(0, 7500);
+
+    cr_assert(ms > 6000 && ms <= 7000, "%u ms", (unsigned)ms);
+}
+
+Test(pulse, a_slow_disk_does_not_put_renewals_behind_the_next_pulse)
+{
+    uint64_t ms = renews_after_pulse_ms(2000, 3000);
+
+    cr_assert(ms > 4000 && ms <= 5000, "%u ms", (unsigned)ms);
 }
 
 Test(pulse, an_old_life_that_is_over_is_told_so)
