@@ -477,6 +477,7 @@ void consensus_close(struct consensus *c, void (*done)(void *data), void *data)
     assert(!c->closing);
     proposals_flush(c);
     c->closing = true;
+    proposals_flush(c); /* Refuses what is still queued. */
     c->closed = done;
     c->closed_data = data;
     backlog_clear(&c->backlog);

@@ -153,6 +153,9 @@ bool consensus_is_full(const struct consensus *c);
  * apply: it is the length of an ordinary command that takes as long. */
 void consensus_propose(struct consensus *c, const void *command, size_t len, size_t work,
                        void *request);
+/* As consensus_propose(), for a small command that must not wait for others: it overtakes those
+ * that earlier turns could not put into the log yet. */
+void consensus_propose_urgent(struct consensus *c, const void *command, size_t len, void *request);
 /* Ask for an entry: when finished(request, 0) comes, everything committed
  * before this call has been applied here. */
 void consensus_barrier(struct consensus *c, void *request);

@@ -27,7 +27,8 @@ struct batch {
     uint32_t refusal;   /* Error code for the callers if it was not proposed. */
     bool applied;
     uint64_t late_term; /* Term in which it was committed, while it is in the backlog; else 0. */
-    struct batch *next; /* Next one under way, oldest first. */
+    struct batch *next; /* Next one that is queued, or under way; oldest first. */
+    struct batch *prev; /* While it is queued. */
 };
 
 struct consensus {
@@ -70,7 +71,10 @@ struct consensus {
     uint64_t snapshots;
     uint64_t settled_term;   /* Last term in which an entry of this leader was applied. */
     struct batch *gathering; /* Batch of this loop turn; NULL: none. */
+    struct batch *queued;    /* Complete, and not handed to raft yet. */
+    bool is_congested;       /* The last turn has left batches queued. */
     struct batch *under_way, **under_way_tail;
+    size_t under_way_work;
     unsigned waiting;      /* Requests not finished. */
     struct batch *refused; /* Not proposed; their callers are told at the end of the turn. */
 
@@ -95,7 +99,8 @@ struct consensus {
 void consensus_on_hurry(uv_idle_t *handle);
 /* Get the result of consensus_callbacks.setback_ms(); UINT64_MAX if there is none. */
 uint64_t proposals_setback_ms(const struct consensus *c);
-/* Hand the batch gathered in this turn to raft, as one entry. */
+/* Hand the batches gathered in this turn to raft, each as one entry. While much is under way, they
+ * stay queued for a later turn. */
 void proposals_flush(struct consensus *c);
 /* Propose an entry even if there is no command for it. */
 void proposals_add_empty(struct consensus *c);

@@ -2,6 +2,7 @@
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
+#include <utlist.h>
 
 #include "base/clock.h"
 #include "base/error.h"
@@ -14,6 +15,9 @@ enum {
      * then the kernel first copies most of the memory that changes. */
     BATCH_WORK_MAX = 4 << 10,
     BATCH_BYTES_MAX = 64 << 10, /* Limit for commands that are less work than their length. */
+    /* Limit of the work in entries that raft has and that are not applied. A renewal of a lease
+     * waits behind all of these, so further batches are kept out of the log meanwhile. */
+    UNDER_WAY_WORK_MAX = 8 * BATCH_WORK_MAX,
 };
 
 void consensus_on_hurry(uv_idle_t *handle)
@@ -21,15 +25,21 @@ void consensus_on_hurry(uv_idle_t *handle)
     (void)handle; /* Only has to be active. */
 }
 
+static struct batch *batch_new(struct consensus *c)
+{
+    struct batch *b = xcalloc(1, sizeof *b);
+
+    b->consensus = c;
+    batch_begin(&b->entry);
+    if (!c->closing) /* While closing, maybe_closed() answers. */
+        uv_idle_start(&c->hurry, consensus_on_hurry);
+    return b;
+}
+
 static struct batch *gathering_batch(struct consensus *c)
 {
-    if (c->gathering == NULL) {
-        c->gathering = xcalloc(1, sizeof *c->gathering);
-        c->gathering->consensus = c;
-        batch_begin(&c->gathering->entry);
-        if (!c->closing) /* While closing, maybe_closed() answers. */
-            uv_idle_start(&c->hurry, consensus_on_hurry);
-    }
+    if (c->gathering == NULL)
+        c->gathering = batch_new(c);
     return c->gathering;
 }
 
@@ -80,6 +90,9 @@ static void under_way_remove(struct consensus *c, struct batch *b)
         *at = b->next;
         if (c->under_way_tail == &b->next)
             c->under_way_tail = at;
+        c->under_way_work -= b->work;
+        if (c->queued != NULL && !c->closing)
+            uv_idle_start(&c->hurry, consensus_on_hurry);
         return;
     }
     assert(false); /* A batch under way is on the list. */
@@ -159,19 +172,10 @@ static uint64_t next_stamp_ms(const struct consensus *c)
     return holds ? reached : wall;
 }
 
-void proposals_flush(struct consensus *c)
+static void batch_submit(struct consensus *c, struct batch *b)
 {
-    struct batch *b = c->gathering;
     struct raft_buffer buffer;
 
-    if (b == NULL)
-        return;
-    c->gathering = NULL;
-    uv_idle_stop(&c->hurry);
-    if (c->closing || !consensus_is_leader(c)) {
-        batch_refuse(b, ERROR_NOT_READY);
-        return;
-    }
     b->tag = ++c->tag;
     struct batch_header h = {
         .stamp_ms = next_stamp_ms(c), .origin = c->id, .tag = b->tag, .count = b->command_count};
@@ -180,6 +184,7 @@ void proposals_flush(struct consensus *c)
     b->next = NULL;
     *c->under_way_tail = b;
     c->under_way_tail = &b->next;
+    c->under_way_work += b->work;
     b->req.data = b;
     buffer.base = raft_malloc(b->entry.len); /* raft frees it with its own heap. */
     if (buffer.base == NULL)
@@ -197,6 +202,34 @@ void proposals_flush(struct consensus *c)
     }
 }
 
+static void queue_gathered(struct consensus *c)
+{
+    if (c->gathering != NULL)
+        DL_APPEND(c->queued, c->gathering);
+    c->gathering = NULL;
+}
+
+/* Invariant: no batch stays queued from one term to another, since each turn in which this node
+ * does not lead refuses them all. A barrier must show that its node led when it was asked for. */
+void proposals_flush(struct consensus *c)
+{
+    struct batch *b;
+
+    queue_gathered(c);
+    while ((b = c->queued) != NULL) {
+        bool leads = !c->closing && consensus_is_leader(c);
+
+        if (leads && b->work > 0 && c->under_way_work >= UNDER_WAY_WORK_MAX)
+            break;
+        DL_DELETE(c->queued, b);
+        if (leads)
+            batch_submit(c, b);
+        else
+            batch_refuse(b, ERROR_NOT_READY);
+    }
+    c->is_congested = c->queued != NULL;
+}
+
 bool consensus_is_full(const struct consensus *c)
 {
     return c->waiting >= PROPOSALS_MAX;
@@ -207,17 +240,33 @@ static bool fits(const struct batch *b, size_t len, size_t work)
     return b->entry.len + len <= BATCH_BYTES_MAX && b->work + work <= BATCH_WORK_MAX;
 }
 
-void consensus_propose(struct consensus *c, const void *command, size_t len, size_t work,
-                       void *request)
+static void add_command(struct batch *b, const void *command, size_t len, size_t work,
+                        void *request)
 {
     assert(len > 0 && len <= COMMAND_BYTES_MAX);
-    if (c->gathering != NULL && !fits(c->gathering, len, work) && !c->closing)
-        proposals_flush(c);
-    struct batch *b = gathering_batch(c);
     batch_add(&b->entry, command, len);
     b->work += work;
     push(&b->requests, &b->command_count, request);
-    c->waiting++;
+    b->consensus->waiting++;
+}
+
+void consensus_propose(struct consensus *c, const void *command, size_t len, size_t work,
+                       void *request)
+{
+    if (c->gathering != NULL && !fits(c->gathering, len, work) && !c->closing)
+        queue_gathered(c);
+    add_command(gathering_batch(c), command, len, work, request);
+}
+
+void consensus_propose_urgent(struct consensus *c, const void *command, size_t len, void *request)
+{
+    if (!c->is_congested) {
+        consensus_propose(c, command, len, len, request);
+        return;
+    }
+    struct batch *b = batch_new(c);
+    add_command(b, command, len, 0, request);
+    DL_PREPEND(c->queued, b);
 }
 
 void proposals_add_empty(struct consensus *c)

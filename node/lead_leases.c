@@ -148,7 +148,7 @@ static void propose_pulse(struct pulse *p)
     bytes_clear(&encoded);
     msgpack_sink_init(&m, &encoded);
     command_write(&cmd, &m.sink);
-    consensus_propose(p->consensus, encoded.data, encoded.len, encoded.len, &t->proposal);
+    consensus_propose_urgent(p->consensus, encoded.data, encoded.len, &t->proposal);
     bytes_release(&encoded);
     p->gathered_count = 0;
 }

@@ -191,6 +191,22 @@ Test(consensus, a_lone_voter_leads_in_a_term_of_its_own_after_each_start)
     node_open(n);
 }
 
+Test(consensus, a_lone_voter_begins_its_term_before_a_full_entry_too)
+{
+    struct consensus_end before, after;
+
+    node_open(n);
+    world_elect(&w);
+    node_commit(n, "of the last term");
+    node_close(n);
+    node_open(n);
+    consensus_log_end(n->consensus, &before);
+    for (unsigned i = 0; i < 2; i++)
+        consensus_propose(n->consensus, "c", 1, 4096, NULL);
+    consensus_log_end(n->consensus, &after);
+    cr_assert(after.index == before.index || after.term > before.term);
+}
+
 Test(consensus, it_says_when_clients_are_to_hold_back_and_goes_on_for_others)
 {
     struct ask within = {0}, beyond = {0};
@@ -207,6 +223,40 @@ Test(consensus, it_says_when_clients_are_to_hold_back_and_goes_on_for_others)
     cr_assert_eq(within.code, 0);
     cr_assert_eq(beyond.code, 0);
     cr_assert_not(consensus_is_full(n->consensus));
+}
+
+Test(consensus, an_urgent_command_overtakes_a_crowd_whose_order_stays)
+{
+    enum { CROWD = 200 };
+    struct ask crowd[CROWD] = {0}, urgent = {0};
+
+    node_open(n);
+    world_elect(&w);
+    for (unsigned i = 0; i < CROWD; i++)
+        consensus_propose(n->consensus, "c", 1, 4096, &crowd[i]);
+    RUN_UNTIL(&w, crowd[0].finished);
+    consensus_propose_urgent(n->consensus, "a pulse", 7, &urgent);
+    RUN_UNTIL(&w, urgent.finished && crowd[CROWD - 1].finished);
+    cr_assert_eq(urgent.code, 0);
+    cr_assert_lt(urgent.position, crowd[CROWD / 4].position);
+    for (unsigned i = 1; i < CROWD; i++)
+        cr_assert_gt(crowd[i].position, crowd[i - 1].position);
+}
+
+Test(consensus, what_is_queued_at_close_is_refused)
+{
+    enum { CROWD = 200 };
+    struct ask crowd[CROWD] = {0};
+
+    node_open(n);
+    world_elect(&w);
+    for (unsigned i = 0; i < CROWD; i++)
+        consensus_propose(n->consensus, "c", 1, 4096, &crowd[i]);
+    node_close(n);
+    for (unsigned i = 0; i < CROWD; i++)
+        cr_assert_eq(crowd[i].finished, 1);
+    cr_assert_eq(crowd[CROWD - 1].code, ERROR_NOT_READY);
+    node_open(n);
 }
 
 Test(consensus, every_entry_survives_a_kill)
