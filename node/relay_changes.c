@@ -14,6 +14,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <utlist.h>
 
 #include "base/clock.h"
 #include "base/error.h"
@@ -25,6 +26,10 @@
 #include "node/space.h"
 
 enum { FORWARD_TIMEOUT_MS = 5000, DETAIL_BYTES_MAX = 255 };
+
+/* The leader stops reading a connection that has 1024 calls under way (net/rpc.h), and this node's
+ * renewals of its lease go by the same one. So further changes wait here, in their order. */
+enum { FORWARDS_MAX = 1000, FORWARDS_REFILL = FORWARDS_MAX * 3 / 4 };
 
 enum change_state {
     CHANGE_WAITING,   /* Waits for a leader. */
@@ -55,17 +60,15 @@ struct change {
     bool uncertain;          /* An earlier try may be in a log. */
     change_done done;
     void *data;
-    struct change *next, **at;
+    struct change *next, *prev; /* `prev` NULL: not in the relay's list any more. */
 };
 
 static void change_unlink(struct change *ch)
 {
-    if (ch->at == NULL)
+    if (ch->prev == NULL)
         return;
-    *ch->at = ch->next;
-    if (ch->next != NULL)
-        ch->next->at = ch->at;
-    ch->at = NULL;
+    DL_DELETE(ch->relay->changes, ch);
+    ch->prev = NULL;
 }
 
 static void change_free(struct change *ch)
@@ -200,15 +203,19 @@ static void forward_done(uint32_t code, const char *message, const struct value 
     free(f);
     if (ch == NULL)
         return;
+    struct relay *relay = ch->relay;
     ch->forward = NULL;
+    relay->forwards--;
     if (code == 0)
-        hear_time(ch->relay, result);
+        hear_time(relay, result);
     if (code == 0 && read_reply(result, &reply))
         change_answered(ch, 0, &reply);
     else if (code == ERROR_DISK_FULL && !ch->uncertain)
         change_answered(ch, code, NULL);
     else
         change_retry(ch, code != 0 ? code : ERROR_INVALID_DATA);
+    if (code == 0 && relay->holds_changes && relay->forwards <= FORWARDS_REFILL)
+        changes_send_waiting(relay);
 }
 
 static void change_forward(struct change *ch, struct rpc_conn *conn, uint32_t leader)
@@ -226,6 +233,7 @@ static void change_forward(struct change *ch, struct rpc_conn *conn, uint32_t le
     f->leader = leader;
     ch->forward = f;
     ch->state = CHANGE_FORWARDED;
+    ch->relay->forwards++;
     rpc_call(conn, "peer.propose", &params, FORWARD_TIMEOUT_MS, forward_done, f);
     bytes_release(&params);
 }
@@ -300,7 +308,7 @@ static void change_send(struct change *ch)
     if (consensus_is_leader(relay->consensus)) {
         struct reply refusal;
 
-        if (consensus_is_full(relay->consensus))
+        if (ch->dated != CHANGE_OWN && consensus_is_full(relay->consensus))
             return; /* The retry timer tries again. */
         /* A change that may be in a log already is not refused: it may have happened. */
         if (relay->space != NULL && !ch->uncertain &&
@@ -316,7 +324,9 @@ static void change_send(struct change *ch)
     uint32_t leader = consensus_leader(relay->consensus);
     struct rpc_conn *conn =
         leader != 0 && leader != relay->self ? peers_get(relay->peers, leader) : NULL;
-    if (conn != NULL)
+    if (conn != NULL && relay->forwards >= FORWARDS_MAX)
+        relay->holds_changes = true;
+    else if (conn != NULL)
         change_forward(ch, conn, leader);
 }
 
@@ -347,14 +357,10 @@ bool relay_change(struct relay *relay, const struct command *cmd, unsigned timeo
         change_free(ch);
         return false;
     }
-    ch->next = relay->changes;
-    ch->at = &relay->changes;
-    if (ch->next != NULL)
-        ch->next->at = &ch->next;
-    relay->changes = ch;
+    DL_APPEND(relay->changes, ch);
     /* The timer also ends changes at their deadline, and answers those that come while closing. */
     relay_schedule_retry(relay);
-    if (!relay->closing && goes && somebody_leads(relay))
+    if (!relay->closing && goes && !relay->holds_changes && somebody_leads(relay))
         change_send(ch);
     return true;
 }
@@ -363,7 +369,8 @@ void changes_send_waiting(struct relay *relay)
 {
     struct change *next;
 
-    for (struct change *ch = relay->changes; ch != NULL; ch = next) {
+    relay->holds_changes = false;
+    for (struct change *ch = relay->changes; ch != NULL && !relay->holds_changes; ch = next) {
         next = ch->next;
         if (ch->state == CHANGE_WAITING && somebody_leads(relay) && change_date_anew(ch))
             change_send(ch);
@@ -380,6 +387,7 @@ void changes_recall(struct relay *relay, uint32_t leader)
             continue;
         ch->forward->change = NULL;
         ch->forward = NULL;
+        relay->forwards--;
         ch->state = CHANGE_WAITING;
         ch->uncertain = true;
         relay_schedule_retry(relay);

@@ -26,7 +26,9 @@ struct relay {
     uint64_t missed_ms; /* Sum of this machine's pauses, which clock_boot_ms() leaves out. */
     bool closing;
     uv_timer_t retry;           /* Runs while something waits to be sent. */
-    struct change *changes;     /* All that are not done, newest first. */
+    struct change *changes;     /* All that are not done, oldest first. */
+    unsigned forwards;          /* Changes that the leader has not answered yet. */
+    bool holds_changes;         /* Some wait until there are fewer forwards. */
     struct read_list waiting;   /* For the next barrier. */
     struct read_list in_flight; /* For the barrier under way. */
     struct read_list catching;  /* Position known, but not reached by this copy yet. */

@@ -5,7 +5,8 @@ import pathlib
 import signal
 import sys
 
-from harness import IO_PENDING, TOP, Client, Cluster, wait_for
+from harness import IO_PENDING, MODE, TOP, Client, Cluster, Rpc, wait_for
+from test_faults import cluster_of
 
 sys.path.insert(0, str(TOP / "tests"))
 
@@ -101,3 +102,24 @@ def test_a_cut_off_owner_ends_its_service_before_the_others_start_it(tmp_path):
         c.wait_daemon(owner)
         assert not strays(beats(journal), owner)
         c.assert_equal_copies()
+
+
+def test_a_node_that_forwards_a_crowd_of_calls_keeps_its_lease():
+    """Its renewals go to the leader on the same connection as the calls."""
+    calls, connections = 1000, 24 if MODE == "release" else 2
+    with cluster_of("loopback") as c:
+        client = Client(c)
+        assert client.change("group.create", name="g") == 0
+        leader = client.ask("cluster.status")["leader"]
+        client.close()
+        follower = next(n for n in c.names if n != leader)
+        c.disk(c.names, "slow", 100)
+        crowd = [Rpc(c.socket(follower)) for _ in range(connections)]
+        for rpc in crowd:
+            for i in range(calls):
+                rpc.send("group.set", name="g", properties={"Description": str(i)})
+        for rpc in crowd:
+            answers = [rpc.read() for _ in range(calls)]
+            assert [a[1:3] for a in answers] == [[i + 1, None] for i in range(calls)]
+            rpc.close()
+        assert " expired " not in (c.dir / follower / "monitor.log").read_text()
