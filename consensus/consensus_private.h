@@ -27,7 +27,8 @@ struct batch {
     uint32_t refusal;   /* Error code for the callers if it was not proposed. */
     bool applied;
     uint64_t late_term; /* Term in which it was committed, while it is in the backlog; else 0. */
-    struct batch *next; /* Next one under way, oldest first. */
+    struct batch *next; /* Next one that is queued, or under way; oldest first. */
+    struct batch *prev; /* While it is queued. */
 };
 
 struct consensus {
@@ -47,6 +48,7 @@ struct consensus {
     char *cluster, *address, *disk; /* Owned copies for the transport. */
     char *dir;
     uint64_t snapshot_retry_ms; /* Take no snapshot before this time; 0: no limit. */
+    uint64_t replace_next_ms;   /* Replace no unreadable snapshot before this time. */
     unsigned unclosed;          /* Checks in a row that found a full segment still open. */
     bool is_low;                /* Last answer of consensus_is_low() while the disk answered. */
 
@@ -69,7 +71,10 @@ struct consensus {
     uint64_t snapshots;
     uint64_t settled_term;   /* Last term in which an entry of this leader was applied. */
     struct batch *gathering; /* Batch of this loop turn; NULL: none. */
+    struct batch *queued;    /* Complete, and not handed to raft yet. */
+    bool is_congested;       /* The last turn has left batches queued. */
     struct batch *under_way, **under_way_tail;
+    size_t under_way_work;
     unsigned waiting;      /* Requests not finished. */
     struct batch *refused; /* Not proposed; their callers are told at the end of the turn. */
 
@@ -94,7 +99,8 @@ struct consensus {
 void consensus_on_hurry(uv_idle_t *handle);
 /* Get the result of consensus_callbacks.setback_ms(); UINT64_MAX if there is none. */
 uint64_t proposals_setback_ms(const struct consensus *c);
-/* Hand the batch gathered in this turn to raft, as one entry. */
+/* Hand the batches gathered in this turn to raft, each as one entry. While much is under way, they
+ * stay queued for a later turn. */
 void proposals_flush(struct consensus *c);
 /* Propose an entry even if there is no command for it. */
 void proposals_add_empty(struct consensus *c);
@@ -130,6 +136,9 @@ void image_make(struct consensus *c, struct bytes *image);
 bool snapshot_disk_answers(const struct consensus *c);
 /* Return whether there is room for a snapshot of `bytes`; log it once if not. */
 bool snapshot_has_room(struct consensus *c, size_t bytes);
+/* Take a snapshot soon if the one on the disk could not be read for a follower. Called in each
+ * turn. */
+void snapshot_replace_if_unreadable(struct consensus *c);
 /* Have raft ask for a snapshot again after a while, because this one could not be taken. */
 void snapshot_try_later(struct consensus *c);
 /* Note that a snapshot of `bytes` was taken at `position`. `applied`: bytes of the log applied

@@ -154,6 +154,7 @@ static void recv_vote_request(struct guard *g, struct raft_io *io, struct raft_m
     for (unsigned i = 0; i < c->n; i++)
         if (c->servers[i].id == ((struct raft *)io->data)->id)
             self = &c->servers[i];
+    forget_leader_if_candidate(io->data, message);
     int role = self != NULL ? self->role : RAFT_VOTER;
     if (self != NULL)
         self->role = RAFT_VOTER;
@@ -215,8 +216,13 @@ static void hear_term(const struct guard *g, const struct raft_message *m)
         g->reached(m->server_id, term, 0, g->reached_data);
 }
 
-static bool has_room(const struct guard *g, const struct raft_install_snapshot *s)
+/* Return whether raft may be given a snapshot from the leader: see guard.h, 10 and 28. */
+static bool can_install(const struct guard *g, const struct raft_install_snapshot *s)
 {
+    const struct raft *r = g->io->data;
+
+    if (r->snapshot.installing)
+        return false;
     return g->has_room == NULL || g->has_room(s->data.len, g->room_data);
 }
 
@@ -304,11 +310,11 @@ static void recv_result(struct guard *g, struct raft_io *io, struct raft_message
     g->recv(io, message);
 }
 
-/* Return whether a message grants a pre-vote that is over: see guard.h, 27. */
+/* Return whether a message answers a pre-vote that is over: see guard.h, 27. */
 static bool is_late_pre_vote(struct raft *r, const struct raft_message *m)
 {
     return m->type == RAFT_REQUEST_VOTE_RESULT && m->request_vote_result.pre_vote &&
-           m->request_vote_result.vote_granted && raft_state(r) != RAFT_CANDIDATE;
+           raft_state(r) != RAFT_CANDIDATE;
 }
 
 static void take(struct guard *g, struct raft_message *message)
@@ -318,7 +324,7 @@ static void take(struct guard *g, struct raft_message *message)
     /* A leader that is closing has freed what it knew of its followers. */
     if (g->held || g->closed != NULL || is_late_pre_vote(io->data, message) ||
         !precedence_admits(&g->longest, io->data, message) ||
-        (message->type == RAFT_INSTALL_SNAPSHOT && !has_room(g, &message->install_snapshot))) {
+        (message->type == RAFT_INSTALL_SNAPSHOT && !can_install(g, &message->install_snapshot))) {
         message_free(message);
         return;
     }
@@ -472,7 +478,7 @@ int guard_io_send(struct raft_io *io, struct raft_io_send *req, const struct raf
     struct guard *g = guard_of(io);
     struct raft_message corrected;
 
-    if (g->closed != NULL)
+    if (g->closed != NULL || g->withholding)
         return RAFT_CANCELED; /* libraft then frees the message. */
     if (g->held) {            /* Only a lone voter sends anything while held. */
         cb(req, RAFT_CANCELED);

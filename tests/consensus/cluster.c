@@ -411,6 +411,100 @@ Test(cluster, a_node_that_lags_too_far_is_sent_a_snapshot)
     world_teardown(&w);
 }
 
+/* Flip a bit in the middle of each file of the snapshots of `n`: of the metadata, or the data. */
+static void rot_snapshots(const struct node *n, bool metadata)
+{
+    char path[256];
+    size_t len;
+
+    for (unsigned i = 0; file_find(n->dir, "snapshot-", "", i, path, sizeof path); i++) {
+        if ((strstr(path, ".meta") != NULL) != metadata)
+            continue;
+        uint8_t *data = file_read(path, &len);
+        data[len / 2] ^= 1;
+        file_write(path, data, len);
+        free(data);
+    }
+}
+
+static void catch_up_despite_rot(bool metadata)
+{
+    struct world w;
+    char command[16];
+    unsigned count = 0;
+
+    world_setup(&w, 3, NULL);
+    w.threshold = 8;
+    w.trailing = 2;
+    node_open(&w.nodes[0]);
+    node_open(&w.nodes[1]);
+    while (consensus_snapshots(world_elect(&w)->consensus) <= 2) {
+        snprintf(command, sizeof command, "command %u", count++);
+        commit(&w, command);
+    }
+    struct node *leader = world_elect(&w);
+    RUN_UNTIL(&w, !guard_is_taking_snapshot(leader->consensus->guard));
+    rot_snapshots(leader, metadata);
+    node_open(&w.nodes[2]);
+    RUN_UNTIL(&w, w.nodes[2].applied_position >= count && all_equal(&w));
+    world_teardown(&w);
+}
+
+Test(cluster, a_snapshot_that_has_rotted_is_taken_anew_and_not_sent)
+{
+    catch_up_despite_rot(false);
+}
+
+Test(cluster, a_snapshot_that_cannot_be_read_is_taken_anew)
+{
+    catch_up_despite_rot(true);
+}
+
+static struct {
+    raft_io_tick_cb tick; /* libraft's. */
+    unsigned sent;        /* AppendEntries in the present tick. */
+    unsigned count;       /* Ticks as leader. */
+} ticks;
+
+static void count_sent(const struct raft_message *m, void *data)
+{
+    (void)data;
+    ticks.sent += m->type == RAFT_APPEND_ENTRIES;
+}
+
+static void expect_heartbeats(struct raft_io *io)
+{
+    bool led = raft_state(io->data) == RAFT_LEADER;
+
+    ticks.sent = 0;
+    ticks.tick(io);
+    if (!led || raft_state(io->data) != RAFT_LEADER)
+        return;
+    cr_assert_eq(ticks.sent, 2);
+    ticks.count++;
+}
+
+/* The next tick takes a follower that has not answered since this one for unreachable. */
+Test(cluster, each_tick_sends_heartbeats_also_just_after_entries)
+{
+    struct world w;
+
+    world_setup(&w, 3, NULL);
+    open_all(&w);
+    for (unsigned i = 0; i < w.count; i++) {
+        struct guard *g = w.nodes[i].consensus->guard;
+        ticks.tick = g->tick;
+        g->tick = expect_heartbeats;
+        guard_on_send(g, count_sent, NULL);
+    }
+    for (unsigned i = 0; ticks.count < 5; i++) {
+        char command[24];
+        snprintf(command, sizeof command, "command %u", i);
+        commit(&w, command);
+    }
+    world_teardown(&w);
+}
+
 Test(cluster, leadership_is_handed_over)
 {
     struct world w;
