@@ -290,6 +290,7 @@ static uint32_t open_raft(struct consensus *c, const struct consensus_config *co
     if (c->callbacks.reached != NULL)
         guard_on_reach(c->guard, on_reach, c);
     guard_on_install(c->guard, image_installing, c);
+    guard_on_get(c->guard, image_checking, c);
     rv = raft_init(&c->raft, &c->io, &c->fsm, config->id, config->address);
     if (rv != 0)
         goto failed;

@@ -157,6 +157,8 @@ bool image_is_prepared(struct consensus *c);
 bool image_take(struct consensus *c);
 /* See guard_on_install(). */
 bool image_installing(const struct raft_buffer *image, void *consensus);
+/* Have a thread check a large snapshot before it is sent: see guard_on_get(). */
+bool image_checking(const struct raft_buffer *image, void *consensus);
 /* Do not wait for snapshots under way, since `c` is being closed. */
 void image_cancel(struct consensus *c);
 

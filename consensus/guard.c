@@ -94,7 +94,7 @@ static int guard_start(struct raft_io *io, unsigned msecs, raft_io_tick_cb tick,
 
 void guard_go_on_closing(struct guard *g)
 {
-    if (!g->io_closed || g->reading)
+    if (!g->io_closed || g->reading || g->checked != NULL)
         return;
     cut_cancel(&g->cut);
     guard_cancel_put(g);

@@ -225,4 +225,10 @@ void guard_on_install(struct guard *g,
                       bool (*installing)(const struct raft_buffer *image, void *data), void *data);
 void guard_has_read(struct guard *g);
 
+/* Call `checking` for each snapshot that was read for a follower. If it returns true, `image` stays
+ * valid, and is not sent, until guard_has_checked() is called. Otherwise the guard checks it. */
+void guard_on_get(struct guard *g, bool (*checking)(const struct raft_buffer *image, void *data),
+                  void *data);
+void guard_has_checked(struct guard *g, bool intact);
+
 #endif

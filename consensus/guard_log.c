@@ -9,7 +9,6 @@
 #include "base/memory.h"
 #include "consensus/guard_private.h"
 #include "consensus/heap.h"
-#include "consensus/image.h"
 #include "consensus/segments.h"
 
 enum {
@@ -265,7 +264,7 @@ static void entries_free(struct raft_entry *entries, size_t n)
     raft_free(entries);
 }
 
-static void snapshot_free(struct raft_snapshot *s)
+void guard_free_snapshot(struct raft_snapshot *s)
 {
     if (s == NULL)
         return;
@@ -308,7 +307,7 @@ int guard_load(struct raft_io *io, raft_term *term, raft_id *voted_for,
              ": its newest segment is damaged or missing",
              last, acked_index(g->acked));
     entries_free(*entries, *n_entries);
-    snapshot_free(*snapshot);
+    guard_free_snapshot(*snapshot);
     return RAFT_CORRUPT;
 }
 
@@ -326,7 +325,7 @@ int guard_recover(struct raft_io *io, const struct raft_configuration *conf)
     if (rv != 0)
         return rv;
     entries_free(entries, count);
-    snapshot_free(snapshot);
+    guard_free_snapshot(snapshot);
     return g->original.recover(io, conf);
 }
 
@@ -554,102 +553,6 @@ int guard_snapshot_put(struct raft_io *io, unsigned trailing, struct raft_io_sna
     else
         cut_do(&g->cut, &p->call);
     g->expecting = false;
-    return 0;
-}
-
-struct guarded_get {
-    struct raft_io_snapshot_get req;
-    struct raft_io_snapshot_get *user;
-    raft_io_snapshot_get_cb cb;
-    struct guard *guard;
-    uint64_t began_ms;
-    struct guarded_get *next;
-};
-
-static bool is_intact(const struct raft_snapshot *s)
-{
-    const uint8_t *state;
-    uint64_t position;
-    size_t len;
-
-    return image_open(s->bufs[0].base, s->bufs[0].len, &position, &state, &len);
-}
-
-/* Answer raft's request with an empty snapshot, which guard_io_send() does not send: libraft must
- * not be told of an error (guard.h, 29). Takes `read`; its fields are set only if `status` is 0. */
-static void get_in_vain(struct guard *g, struct raft_io_snapshot_get *user,
-                        raft_io_snapshot_get_cb cb, struct raft_snapshot *read, int status)
-{
-    struct raft_snapshot *empty = raft_calloc(1, sizeof *empty);
-    struct raft_buffer *buffer = raft_calloc(1, sizeof *buffer);
-
-    if (empty == NULL || buffer == NULL)
-        guard_die(g, "reading a snapshot for a follower", RAFT_NOMEM);
-    if (status == 0)
-        snapshot_free(read);
-    else
-        raft_free(read);
-    *empty = (struct raft_snapshot){.index = UINT64_MAX, .bufs = buffer, .n_bufs = 1};
-    g->snapshot_fault = status != 0 ? status : RAFT_CORRUPT;
-    g->withholding = true;
-    cb(user, empty, 0);
-    g->withholding = false;
-}
-
-int guard_take_snapshot_fault(struct guard *g)
-{
-    int fault = g->snapshot_fault;
-
-    g->snapshot_fault = 0;
-    return fault;
-}
-
-static void get_done(struct raft_io_snapshot_get *req, struct raft_snapshot *snapshot, int status)
-{
-    enum { IDLE_SHARE = 10, PAUSE_MS_MAX = 5000 };
-    struct guarded_get *get = req->data;
-    struct raft_io_snapshot_get *user = get->user;
-    raft_io_snapshot_get_cb cb = get->cb;
-    struct guard *g = get->guard;
-    uint64_t now = clock_boot_ms(), pause_ms = (now - get->began_ms) * IDLE_SHARE;
-
-    g->getting = false;
-    g->get_next_ms = now + (pause_ms < PAUSE_MS_MAX ? pause_ms : PAUSE_MS_MAX);
-    free(get);
-    if (status == 0 && is_intact(snapshot))
-        cb(user, snapshot, 0);
-    else
-        get_in_vain(g, user, cb, snapshot, status);
-}
-
-void guard_go_on_getting(struct guard *g, bool all)
-{
-    uint64_t now = clock_boot_ms();
-
-    while (g->gets != NULL && (all || (!g->getting && now >= g->get_next_ms))) {
-        struct guarded_get *get = g->gets;
-        g->gets = get->next;
-        if (g->gets == NULL)
-            g->gets_tail = &g->gets;
-        g->getting = true;
-        get->began_ms = now;
-        int rv = g->original.snapshot_get(g->io, &get->req, get_done);
-        if (rv != 0)
-            guard_die(g, "reading a snapshot for a follower", rv);
-    }
-}
-
-int guard_snapshot_get(struct raft_io *io, struct raft_io_snapshot_get *req,
-                       raft_io_snapshot_get_cb cb)
-{
-    struct guard *g = guard_of(io);
-    struct guarded_get *get = xcalloc(1, sizeof *get);
-
-    *get = (struct guarded_get){.user = req, .cb = cb, .guard = g};
-    get->req.data = get;
-    *g->gets_tail = get;
-    g->gets_tail = &get->next;
-    guard_go_on_getting(g, false);
     return 0;
 }
 

@@ -78,13 +78,16 @@ struct guard {
     struct guarded_get *gets, **gets_tail; /* Reads of snapshots for followers that wait. */
     bool getting;                          /* One is being read. */
     uint64_t get_next_ms;                  /* Do not begin the next one before. */
-    bool withholding;                      /* raft is being given an empty one: send nothing. */
-    int snapshot_fault;                    /* See guard_take_snapshot_fault(). */
-    raft_io_close_cb closed;               /* raft's callback; NULL: closing has not begun. */
-    uint32_t sizes[SIZES_KEPT];            /* Bytes of entry `index`, at index % SIZES_KEPT. */
-    size_t turn_bytes;                     /* Bytes applied in this turn, */
-    raft_index counted;                    /* up to this entry. */
-    size_t turn_written;                   /* Bytes of entries appended in this turn. */
+    bool (*checking)(const struct raft_buffer *image, void *data);
+    void *check_data;
+    struct guarded_get *checked; /* The one that a thread is checking; NULL: none. */
+    bool withholding;            /* raft is being given an empty one: send nothing. */
+    int snapshot_fault;          /* See guard_take_snapshot_fault(). */
+    raft_io_close_cb closed;     /* raft's callback; NULL: closing has not begun. */
+    uint32_t sizes[SIZES_KEPT];  /* Bytes of entry `index`, at index % SIZES_KEPT. */
+    size_t turn_bytes;           /* Bytes applied in this turn, */
+    raft_index counted;          /* up to this entry. */
+    size_t turn_written;         /* Bytes of entries appended in this turn. */
     struct later commit;
     struct raft_configuration former;        /* Configuration before the change being received, */
     raft_index former_index;                 /* and its entry; 0: none. */
@@ -112,10 +115,7 @@ int guard_append(struct raft_io *io, struct raft_io_append *req, const struct ra
                  unsigned n, raft_io_append_cb cb);
 int guard_snapshot_put(struct raft_io *io, unsigned trailing, struct raft_io_snapshot_put *req,
                        const struct raft_snapshot *snapshot, raft_io_snapshot_put_cb cb);
-int guard_snapshot_get(struct raft_io *io, struct raft_io_snapshot_get *req,
-                       raft_io_snapshot_get_cb cb);
-/* Read the next snapshot for a follower if it is time; `all`: read all that wait, at once. */
-void guard_go_on_getting(struct guard *g, bool all);
+void guard_free_snapshot(struct raft_snapshot *s); /* NULL is fine. */
 /* Drop a snapshot that still waits for its image, since the log is closed. */
 void guard_cancel_put(struct guard *g);
 /* Begin to write the snapshot that waits for note_open_segment(), if the disk has that note. */
@@ -125,6 +125,13 @@ void guard_go_on_putting(struct guard *g);
 void guard_go_on_closing(struct guard *g);
 /* Check whether the cut under way is done; then go on writing. Ends the process if it failed. */
 void guard_watch_cut(struct guard *g);
+
+/* ---------------------------------------------------------------- guard_get.c */
+
+int guard_snapshot_get(struct raft_io *io, struct raft_io_snapshot_get *req,
+                       raft_io_snapshot_get_cb cb);
+/* Read the next snapshot for a follower if it is time; `all`: read all that wait, at once. */
+void guard_go_on_getting(struct guard *g, bool all);
 
 /* ------------------------------------------------------------- guard_commit.c */
 

@@ -73,3 +73,12 @@ bool image_open(const void *data, size_t len, uint64_t *ret_position, const uint
     *ret_len = (size_t)state_len;
     return true;
 }
+
+bool image_is_intact(const void *data, size_t len)
+{
+    const uint8_t *state;
+    uint64_t position;
+    size_t state_len;
+
+    return image_open(data, len, &position, &state, &state_len);
+}

@@ -24,5 +24,7 @@ void image_end(struct bytes *out, uint64_t position);
 /* Get the state inside (borrowed). Returns false if the header does not agree with it. */
 bool image_open(const void *data, size_t len, uint64_t *ret_position, const uint8_t **ret_state,
                 size_t *ret_len);
+/* Return whether image_open() would succeed. */
+bool image_is_intact(const void *data, size_t len);
 
 #endif

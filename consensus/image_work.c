@@ -3,6 +3,7 @@
  *   taken:      raft asks -> a thread prepares memory, raft is put off
  *               raft asks again -> fork -> the child writes the image, a thread waits for it
  *               -> guard_give_image(): raft_uv writes it to the disk in a thread of its own
+ *   sent:       raft_uv reads it in a thread -> a thread checks its digest -> raft sends it
  *   installed:  guard_snapshot_put() -> the disk, and beside it a thread that reads the state
  *               -> both done: raft has it restored, which only takes the result over
  *
@@ -179,6 +180,48 @@ void image_cancel(struct consensus *c)
 {
     if (c->taking != NULL)
         forked_cancel(c->taking->forked);
+}
+
+/* ------------------------------------------------------------------------- sent */
+
+struct image_check {
+    uv_work_t work;
+    struct consensus *consensus;
+    struct raft_buffer image; /* Borrowed until guard_has_checked(). */
+    bool intact;
+};
+
+static void check_image(uv_work_t *work)
+{
+    struct image_check *k = work->data;
+
+    k->intact = image_is_intact(k->image.base, k->image.len);
+}
+
+static void image_was_checked(uv_work_t *work, int status)
+{
+    struct image_check *k = work->data;
+    struct consensus *c = k->consensus;
+
+    (void)status;
+    guard_has_checked(c->guard, k->intact);
+    free(k);
+    consensus_unhold(c);
+}
+
+bool image_checking(const struct raft_buffer *image, void *consensus)
+{
+    struct consensus *c = consensus;
+
+    if (image->len < LARGE_BYTES)
+        return false;
+    struct image_check *k = xcalloc(1, sizeof *k);
+    *k = (struct image_check){.consensus = c, .image = *image};
+    k->work.data = k;
+    consensus_hold(c);
+    if (uv_queue_work(c->loop, &k->work, check_image, image_was_checked) != 0)
+        abort(); /* Fails only if it is given no function. */
+    return true;
 }
 
 /* -------------------------------------------------------------------- installed */

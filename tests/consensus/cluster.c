@@ -427,7 +427,18 @@ static void rot_snapshots(const struct node *n, bool metadata)
     }
 }
 
-static void catch_up_despite_rot(bool metadata)
+/* Make the state as large as one that threads write and check. */
+static void commit_megabyte(struct world *w)
+{
+    enum { BYTES = 1 << 20 };
+    char *command = calloc(1, BYTES + 1);
+
+    memset(command, 'x', BYTES);
+    commit(w, command);
+    free(command);
+}
+
+static void catch_up_despite_rot(bool metadata, bool large)
 {
     struct world w;
     char command[16];
@@ -438,6 +449,8 @@ static void catch_up_despite_rot(bool metadata)
     w.trailing = 2;
     node_open(&w.nodes[0]);
     node_open(&w.nodes[1]);
+    if (large)
+        commit_megabyte(&w);
     while (consensus_snapshots(world_elect(&w)->consensus) <= 2) {
         snprintf(command, sizeof command, "command %u", count++);
         commit(&w, command);
@@ -452,12 +465,17 @@ static void catch_up_despite_rot(bool metadata)
 
 Test(cluster, a_snapshot_that_has_rotted_is_taken_anew_and_not_sent)
 {
-    catch_up_despite_rot(false);
+    catch_up_despite_rot(false, false);
+}
+
+Test(cluster, a_large_snapshot_that_has_rotted_is_taken_anew_and_not_sent)
+{
+    catch_up_despite_rot(false, true);
 }
 
 Test(cluster, a_snapshot_that_cannot_be_read_is_taken_anew)
 {
-    catch_up_despite_rot(true);
+    catch_up_despite_rot(true, false);
 }
 
 static struct {

@@ -1,0 +1,130 @@
+/* The guard's part for reading snapshots that followers are to be sent: guard.h, 15 and 29. */
+#include <assert.h>
+#include <stdlib.h>
+
+#include "base/clock.h"
+#include "base/memory.h"
+#include "consensus/guard_private.h"
+#include "consensus/image.h"
+
+struct guarded_get {
+    struct raft_io_snapshot_get req;
+    struct raft_io_snapshot_get *user;
+    raft_io_snapshot_get_cb cb;
+    struct guard *guard;
+    struct raft_snapshot *read; /* Owned until raft is answered; NULL: none. */
+    uint64_t began_ms;
+    struct guarded_get *next;
+};
+
+/* Answer raft's request with an empty snapshot, which guard_io_send() does not send: libraft must
+ * not be told of an error (guard.h, 29). */
+static void answer_in_vain(const struct guarded_get *get, int fault)
+{
+    struct raft_snapshot *empty = raft_calloc(1, sizeof *empty);
+    struct raft_buffer *buffer = raft_calloc(1, sizeof *buffer);
+    struct guard *g = get->guard;
+
+    if (empty == NULL || buffer == NULL)
+        guard_die(g, "reading a snapshot for a follower", RAFT_NOMEM);
+    guard_free_snapshot(get->read);
+    *empty = (struct raft_snapshot){.index = UINT64_MAX, .bufs = buffer, .n_bufs = 1};
+    g->snapshot_fault = fault;
+    g->withholding = true;
+    get->cb(get->user, empty, 0);
+    g->withholding = false;
+}
+
+/* Answer raft, and free `get`. `fault` is 0 if the snapshot may be sent. */
+static void get_end(struct guarded_get *get, int fault)
+{
+    enum { IDLE_SHARE = 10, PAUSE_MS_MAX = 5000 };
+    struct guard *g = get->guard;
+    uint64_t now = clock_boot_ms(), pause_ms = (now - get->began_ms) * IDLE_SHARE;
+
+    g->getting = false;
+    g->get_next_ms = now + (pause_ms < PAUSE_MS_MAX ? pause_ms : PAUSE_MS_MAX);
+    if (fault == 0)
+        get->cb(get->user, get->read, 0);
+    else
+        answer_in_vain(get, fault);
+    free(get);
+}
+
+static void get_done(struct raft_io_snapshot_get *req, struct raft_snapshot *snapshot, int status)
+{
+    struct guarded_get *get = req->data;
+    struct guard *g = get->guard;
+
+    if (status != 0) {
+        raft_free(snapshot); /* Its fields are not set. */
+        get_end(get, status);
+        return;
+    }
+    get->read = snapshot;
+    if (g->closed != NULL) { /* Nothing is sent any more. */
+        get_end(get, 0);
+        return;
+    }
+    assert(g->checked == NULL);
+    if (g->checking != NULL && g->checking(&snapshot->bufs[0], g->check_data))
+        g->checked = get;
+    else
+        get_end(get,
+                image_is_intact(snapshot->bufs[0].base, snapshot->bufs[0].len) ? 0 : RAFT_CORRUPT);
+}
+
+void guard_on_get(struct guard *g, bool (*checking)(const struct raft_buffer *image, void *data),
+                  void *data)
+{
+    g->checking = checking;
+    g->check_data = data;
+}
+
+void guard_has_checked(struct guard *g, bool intact)
+{
+    struct guarded_get *get = g->checked;
+
+    g->checked = NULL;
+    get_end(get, intact ? 0 : RAFT_CORRUPT);
+    guard_go_on_closing(g);
+}
+
+int guard_take_snapshot_fault(struct guard *g)
+{
+    int fault = g->snapshot_fault;
+
+    g->snapshot_fault = 0;
+    return fault;
+}
+
+void guard_go_on_getting(struct guard *g, bool all)
+{
+    uint64_t now = clock_boot_ms();
+
+    while (g->gets != NULL && (all || (!g->getting && now >= g->get_next_ms))) {
+        struct guarded_get *get = g->gets;
+        g->gets = get->next;
+        if (g->gets == NULL)
+            g->gets_tail = &g->gets;
+        g->getting = true;
+        get->began_ms = now;
+        int rv = g->original.snapshot_get(g->io, &get->req, get_done);
+        if (rv != 0)
+            guard_die(g, "reading a snapshot for a follower", rv);
+    }
+}
+
+int guard_snapshot_get(struct raft_io *io, struct raft_io_snapshot_get *req,
+                       raft_io_snapshot_get_cb cb)
+{
+    struct guard *g = guard_of(io);
+    struct guarded_get *get = xcalloc(1, sizeof *get);
+
+    *get = (struct guarded_get){.user = req, .cb = cb, .guard = g};
+    get->req.data = get;
+    *g->gets_tail = get;
+    g->gets_tail = &get->next;
+    guard_go_on_getting(g, false);
+    return 0;
+}
