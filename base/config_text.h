@@ -8,6 +8,9 @@
 
 #include <stdbool.h>
 
+/* The configuration file of this machine's own node, unless --config names another one. */
+#define CONFIG_DEFAULT "/etc/holdfast/holdfast.conf"
+
 /* Get the value that `text` stands for. It is a part of `text`, which is changed. */
 char *config_text_value(char *text);
 /* True if both mean the same value. Nodes send each other the cluster's name as their files have

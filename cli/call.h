@@ -10,8 +10,6 @@
 enum { CALL_TIMEOUT_MS = 30000 }; /* Without --timeout. */
 /* As `limit` of events.list, it gets all events: the cluster keeps fewer. */
 enum { EVENTS_LIMIT_MAX = 1000 };
-/* Configuration of this machine's own node. */
-#define CONFIG_DEFAULT "/etc/holdfast/holdfast.conf"
 
 /* ------------------------------------------------------------- parameters */
 

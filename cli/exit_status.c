@@ -3,6 +3,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "base/config_text.h"
 #include "base/error.h"
 #include "base/text.h"
 #include "cli/call.h"

@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "base/clock.h"
+#include "base/config_text.h"
 #include "base/error.h"
 #include "cli/join.h"
 #include "cli/output.h"

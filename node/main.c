@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/config_text.h"
 #include "base/error.h"
 #include "base/log.h"
 #include "base/version.h"
@@ -17,11 +18,12 @@
 #include "node/notify.h"
 
 static const char usage[] =
-    "usage: holdfastd --config FILE [--check | --print] [--foreground]\n"
+    "usage: holdfastd [--config FILE] [--check | --print] [--foreground]\n"
     "\n"
     "The daemon of a Holdfast cluster: one runs on every node.\n"
     "\n"
-    "  --config FILE   what this node is; see docs/configuration.md\n"
+    "  --config FILE   what this node is; see docs/configuration.md. Without it,\n"
+    "                  --check and --print read " CONFIG_DEFAULT "\n"
     "  --check         only check the file: every error is printed with its line\n"
     "  --print         check it, and print what programs want to know of it\n"
     "  --foreground    keep no parent that starts the daemon again when it dies\n"
@@ -147,8 +149,17 @@ int main(int argc, char **argv)
             return 2;
         }
     }
-    if (path == NULL || optind != argc) {
-        fputs("holdfastd: --config FILE is needed; try holdfastd --help\n", stderr);
+    if (optind != argc) {
+        fprintf(stderr, "holdfastd: `%s` is too much; a file is named by --config FILE\n",
+                argv[optind]);
+        return 2;
+    }
+    /* A bare `holdfastd` starts no node: somebody who only tries the command must not get a
+     * daemon that runs outside its systemd unit. */
+    if (path == NULL && (check || print))
+        path = CONFIG_DEFAULT;
+    if (path == NULL) {
+        fputs("holdfastd: --config FILE is needed to run a node; try holdfastd --help\n", stderr);
         return 2;
     }
     if (config_load(path, stderr, &config) != 0)

@@ -4,14 +4,12 @@
 #include <string.h>
 
 #include "base/bytes.h"
+#include "base/config_text.h"
 #include "base/memory.h"
 
 #define JOIN "`holdfast node join"
 #define REPLACE JOIN " --replace"
 #define CREATE "`holdfast cluster create"
-
-/* Where these commands look without --config. */
-static const char default_path[] = "/etc/holdfast/holdfast.conf";
 
 /* Written by the image's entrypoint. There the command needs a container of its own. */
 static const char container_path[] = "/run/holdfast/holdfast.conf";
@@ -62,7 +60,7 @@ char *remedy_here(const char *message, const struct config *config)
             continue;
         }
         bytes_append(&text, found, len);
-        if (config->path != NULL && strcmp(config->path, default_path) != 0)
+        if (config->path != NULL && strcmp(config->path, CONFIG_DEFAULT) != 0)
             append_path(&text, config->path);
     }
     bytes_append(&text, at, strlen(at) + 1);

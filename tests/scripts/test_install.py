@@ -54,6 +54,19 @@ def test_the_sample_is_a_configuration_without_its_marks(manuals: pathlib.Path) 
         BIN / "holdfastd", "--check", "--config", file)
 
 
+@pytest.mark.parametrize("option", ["--check", "--print"])
+def test_the_daemon_checks_the_default_file(option: str) -> None:
+    """Whether this machine has that file or not, naming it changes nothing."""
+    def said(*words: str) -> tuple[int, str, str]:
+        done = subprocess.run([BIN / "holdfastd", *words], text=True, timeout=60,
+                              capture_output=True, check=False)
+        return done.returncode, done.stdout, done.stderr
+
+    assert said(option) == said(option, "--config", "/etc/holdfast/holdfast.conf")
+    status, _, error = said(option, "other.conf")
+    assert status == 2 and "`other.conf` is too much" in error
+
+
 @pytest.mark.skipif(shutil.which("man") is None, reason="man is not installed")
 def test_the_manual_has_every_command_and_is_well_formed(manuals: pathlib.Path) -> None:
     env = {**os.environ, "MANWIDTH": "80", "LC_ALL": "C.UTF-8", "MAN_KEEP_FORMATTING": ""}
