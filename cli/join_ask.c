@@ -106,11 +106,11 @@ bool join_ask_one(struct join *j, const char *seed, const char **ret_why)
     uint32_t code = client_open(&address, CONNECT_MS, &client, &text);
     if (code == 0)
         code = client_call(client, "cluster.get", &params, ASK_MS, a, &j->settings, &message);
-    if (code != 0)
-        *ret_why = arena_printf(a, "%s%s%s: %s", *ret_why, (*ret_why)[0] != '\0' ? "; " : "", seed,
-                                text != NULL                            ? text
-                                : message != NULL && message[0] != '\0' ? message
-                                                                        : error_text(code));
+    if (message == NULL || message[0] == '\0')
+        message = error_text(code);
+    if (code != 0) /* The text of client_open() names the address itself. */
+        *ret_why = arena_printf(a, "%s%s%s", *ret_why, (*ret_why)[0] != '\0' ? "; " : "",
+                                text != NULL ? text : arena_printf(a, "%s: %s", seed, message));
     bytes_release(&params);
     client_close(client);
     free(text);

@@ -108,7 +108,9 @@ static uint32_t connect_tcp(const struct address *address, uint64_t deadline_ms,
     unsigned timeout_ms = (unsigned)client_time_left(deadline_ms);
     struct addrinfo *list = NULL;
     const char *problem = resolve(address->host, address->port, timeout_ms, &list);
+    char given[300];
 
+    address_format(address, given, sizeof given);
     if (problem != NULL) {
         bytes_printf(why, "%s", problem);
         return RPC_S_SERVER_UNAVAILABLE;
@@ -125,7 +127,11 @@ static uint32_t connect_tcp(const struct address *address, uint64_t deadline_ms,
             return ERROR_SUCCESS;
         }
         text = socket_address_text(ai->ai_addr, ai->ai_addrlen);
-        bytes_printf(why, "%s%s: %s", why->len > 0 ? "; " : "", text, strerror(rc));
+        if (why->len > 0)
+            bytes_printf(why, "; ");
+        if (strcmp(text, given) != 0) /* The message begins with the address as it was given. */
+            bytes_printf(why, "%s: ", text);
+        bytes_printf(why, "%s", strerror(rc));
         free(text);
     }
     freeaddrinfo(list);

@@ -145,3 +145,16 @@ def test_clients_leave_a_node_that_is_cut_off(clusapi, monkeypatch):
             assert clusapi.OpenClusterGroup(handle, "during")
             assert any("during" in line for line in follower.stdout)
             follower.terminate()
+
+
+def test_an_error_names_an_address_once(tmp_path):
+    with socket.socket() as closed:  # Bound and not listening: connections are refused.
+        closed.bind(("127.0.0.1", 0))
+        address = f"127.0.0.1:{closed.getsockname()[1]}"
+        for words in (["--connect", address, "group", "list"],
+                      ["node", "join", address, "--name", "n2", "--no-start", "--data",
+                       tmp_path / "data", "--config", tmp_path / "holdfast.conf"]):
+            done = subprocess.run([BIN / "holdfast", *words], text=True, capture_output=True,
+                                  timeout=120, check=False)
+            assert f"cannot connect to {address}: Connection refused" in done.stderr, done
+            assert done.stderr.count(address) == 1, done
