@@ -38,6 +38,13 @@ const char *measure_unit_name(enum measure_unit unit)
     return unit == UNIT_NONE ? "" : scale_of(unit)->name;
 }
 
+uint32_t measure_unit_ms(const char *name)
+{
+    const struct scale *scale = scale_find(name);
+
+    return scale != NULL ? scale->ms : 0;
+}
+
 const char *measure_word_of(const struct measure *m, uint32_t number)
 {
     for (const struct measure_word *w = m->words; w != NULL && w->word != NULL; w++)

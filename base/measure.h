@@ -23,6 +23,8 @@ extern const struct measure_word measure_switch[];
 
 /* Get "ms", "s", "min" or "h"; "" for UNIT_NONE. */
 const char *measure_unit_name(enum measure_unit unit);
+/* Get the milliseconds of the unit called `name`, such as "min"; 0 if there is no such unit. */
+uint32_t measure_unit_ms(const char *name);
 /* Get the word for `number`; NULL if it has none. */
 const char *measure_word_of(const struct measure *m, uint32_t number);
 

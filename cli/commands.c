@@ -12,8 +12,9 @@ const struct option_spec option_specs[OPTION_COUNT] = {
                         WORD_NONE, true},
     [OPTION_JSON] = {"json", NULL, "print one JSON document; errors too, on standard error",
                      WORD_NONE, true},
-    [OPTION_TIMEOUT] = {"timeout", "S", "give up after S seconds (default 30; with --wait none)",
-                        WORD_NONE, true},
+    [OPTION_TIMEOUT] = {"timeout", "TIME",
+                        "give up after TIME: 90, 2min (default 30s; with --wait none)", WORD_NONE,
+                        true},
     [OPTION_HELP] = {"help", NULL, "print help on what is named before it", WORD_NONE, true},
     [OPTION_VERSION] = {"version", NULL, "print the version", WORD_NONE, true},
     [OPTION_STALE] = {"stale", NULL,
@@ -74,7 +75,8 @@ const struct option_spec option_specs[OPTION_COUNT] = {
                          "what comes back: nothing (the default), all that was drained, or as "
                          "each group's AutoFailbackType says",
                          WORD_NONE, false},
-    [OPTION_HORIZON] = {"horizon", "S", "simulate so many seconds (default 600)", WORD_NONE, false},
+    [OPTION_HORIZON] = {"horizon", "TIME", "simulate so long: 90, 2h (default 600s)", WORD_NONE,
+                        false},
     [OPTION_YES] = {"yes", NULL, "do not ask", WORD_NONE, false},
     [OPTION_LINES] = {"lines", "N", "the last N lines (default 20)", WORD_NONE, false},
     [OPTION_WATCHDOG] = {"watchdog", NULL,
@@ -110,7 +112,7 @@ static const char instruction_notes[] =
     "  holdfast group offline DemoGroup --set \"Virtual Machine=2\" --wait\n";
 
 static const char wait_notes[] =
-    "Waits as long as it takes, or for --timeout S: then the status is 4. Nodes that do not\n"
+    "Waits as long as it takes, or for --timeout: then the status is 4. Nodes that do not\n"
     "answer, or have no quorum, are waited for, too.\n";
 
 static const char setting_notes[] =

@@ -1,12 +1,14 @@
-/* Reads a moment of the past as people write it. */
+/* Reads a moment of the past, or a duration, as people write it. */
 #include <ctype.h>
 #include <errno.h>
+#include <math.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
 
 #include "base/clock.h"
+#include "base/measure.h"
 #include "cli/call.h"
 
 /* Take exactly `digits` digits, and move *text after them. */
@@ -154,4 +156,19 @@ int cli_moment(struct cli *cli, enum option_id id, struct moment *ret)
     return cli_usage(cli,
                      "--%s %s: neither an index nor a time like 2026-01-31T15:04:05, 15:04 or -10m",
                      option_specs[id].name, text);
+}
+
+bool duration_parse(const char *text, uint64_t least_ms, uint64_t most_ms, uint64_t *ret_ms)
+{
+    char *unit;
+    double ms = strtod(text, &unit);
+    uint32_t unit_ms = *unit == '\0' ? 1000 : measure_unit_ms(unit + strspn(unit, " "));
+
+    if (unit == text || unit_ms == 0)
+        return false;
+    ms *= unit_ms;
+    if (!(ms >= (double)least_ms) || !(ms <= (double)most_ms)) /* This refuses NaN, too. */
+        return false;
+    *ret_ms = (uint64_t)llround(ms);
+    return true;
 }

@@ -1,6 +1,5 @@
 #include <ctype.h>
 #include <errno.h>
-#include <math.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -265,16 +264,16 @@ static int check_number(struct cli *cli, enum option_id id, uint64_t smallest, u
 static int take_timeout(struct cli *cli)
 {
     const char *text = cli->options[OPTION_TIMEOUT];
-    double seconds;
-    char *end;
+    uint64_t ms;
 
     cli->timeout_ms = CALL_TIMEOUT_MS;
     if (text == NULL)
         return CLI_DONE;
-    seconds = strtod(text, &end);
-    if (end == text || *end != '\0' || !(seconds >= 0.001) || !(seconds <= TIMEOUT_S_MAX))
-        return cli_usage(cli, "--timeout %s: not a number of seconds above 0", text);
-    cli->timeout_ms = (unsigned)lround(seconds * 1000);
+    if (!duration_parse(text, 1, TIMEOUT_S_MAX * UINT64_C(1000), &ms))
+        return cli_usage(
+            cli, "--timeout %s: not a time from 1ms to 30d, such as 30 (seconds), 500ms or 2min",
+            text);
+    cli->timeout_ms = (unsigned)ms;
     cli->deadline_ms = clock_boot_ms() + cli->timeout_ms;
     return CLI_DONE;
 }

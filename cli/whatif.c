@@ -1,5 +1,4 @@
 /* `what-if`: rehearses calls on a copy of the state. */
-#include <math.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -166,12 +165,12 @@ static int rehearse(struct cli *cli, struct steps *steps, int status)
     bytes_append(&call.pairs, steps->encoded.data, steps->encoded.len);
     bytes_release(&steps->encoded);
     if (status == CLI_DONE && horizon != NULL) {
-        char *end;
-        double seconds = strtod(horizon, &end);
-        if (end == horizon || *end != '\0' || !(seconds >= 0) || !(seconds <= 366 * 86400.0))
-            status = cli_usage(cli, "--horizon %s: not a number of seconds", horizon);
+        uint64_t ms;
+        if (duration_parse(horizon, 0, UINT64_C(366) * 86400 * 1000, &ms))
+            call_uint(&call, "horizon_ms", ms);
         else
-            call_uint(&call, "horizon_ms", (uint64_t)llround(seconds * 1000));
+            status = cli_usage(
+                cli, "--horizon %s: not a time up to 366d, such as 600 (seconds) or 2h", horizon);
     }
     if (cli_has(cli, OPTION_STALE))
         call_true(&call, "stale");

@@ -67,7 +67,10 @@ static const struct {
     {{"group", "move", "web", "n2"}, "after `web`; did you mean --to n2?", "group move --help"},
     {{"group", "online", "web", "n2"}, "did you mean --node n2?", "group online --help"},
     {{"group", "list", "--timeout", "0"}, "--timeout 0", "group list --help"},
-    {{"group", "list", "--timeout", "5s"}, "--timeout 5s", "group list --help"},
+    {{"group", "list", "--timeout", "5x"}, "--timeout 5x", "group list --help"},
+    {{"group", "list", "--timeout", "min"}, "--timeout min", "group list --help"},
+    {{"group", "list", "--timeout", "0.5ms"}, "--timeout 0.5ms", "group list --help"},
+    {{"group", "list", "--timeout", "31d"}, "--timeout 31d", "group list --help"},
     {{"group", "list", "--timeout", "nan"}, "--timeout nan", "group list --help"},
     {{"group", "list", "--connect", "a:b"}, "--connect a:b", "group list --help"},
     {{"group", "list", "--connect", "a:1", "--socket", "/x"}, "exclude", "group list --help"},
@@ -155,4 +158,22 @@ Test(parse, usage_faults_are_json_too)
     cr_expect_eq(json_integer_value(json_object_get(j, "error")), 87);
     json_decref(j);
     run_release(&r);
+}
+
+Test(parse, a_timeout_is_seconds_or_has_a_unit)
+{
+    static const struct {
+        char *text;
+        unsigned ms;
+    } times[] = {{"30", 30000},    {"0.001", 1},   {"30s", 30000},    {"500ms", 500},
+                 {"2min", 120000}, {"2m", 120000}, {"1.5h", 5400000}, {"30d", 2592000000}};
+
+    for (size_t i = 0; i < sizeof times / sizeof times[0]; i++) {
+        struct cli cli = {.io = &(struct cli_io){.out = stdout, .err = stderr}};
+        char *words[] = {"group", "list", "--timeout", times[i].text};
+
+        cr_expect_eq(cli_parse(&cli, 4, words), CLI_DONE, "%s", times[i].text);
+        cr_expect_eq(cli.timeout_ms, times[i].ms, "%s", times[i].text);
+        arena_release(&cli.arena);
+    }
 }

@@ -367,7 +367,7 @@ Test(policy, what_if_tells_changes_refusals_and_the_end)
         "the next thing would fall due after 60 min\n",
         NULL};
     struct fake *f = fake_start(NULL, NULL);
-    struct run r = RUN(f, "what-if", "node-down", "n1", "n2", "--verbose", "--horizon", "1.5");
+    struct run r = RUN(f, "what-if", "node-down", "n1", "n2", "--verbose", "--horizon", "1.5s");
     struct arena a = {0};
     const struct value *params = asked(f, "whatif.run", &a), *steps;
     uint32_t horizon_ms = 0;
