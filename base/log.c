@@ -246,9 +246,10 @@ static unsigned long log_pass_loss(const char *format, ...)
 static void log_out(const char *lines, size_t len)
 {
     if (process_log.lost > 0 &&
-        log_pass_loss("%lu lines of the log are missing here: its disk, or the program that reads "
+        log_pass_loss("%lu %s missing here: its disk, or the program that reads "
                       "it, was too slow or did not answer",
-                      process_log.lost) == 0)
+                      process_log.lost,
+                      process_log.lost == 1 ? "line of the log is" : "lines of the log are") == 0)
         process_log.lost = 0;
     process_log.lost += process_log.lost > 0 ? log_line_count(lines, len) : log_pass(lines, len);
 }

@@ -48,8 +48,9 @@ bool log_file_tell_loss(int fd, const char *who, struct log_loss *loss)
 
     if (loss->lines == 0)
         return true;
-    size_t len = format_line(text + 1, who, "%lu lines of the log are missing here: %s",
-                             loss->lines, strerror(loss->error));
+    size_t len = format_line(text + 1, who, "%lu %s missing here: %s", loss->lines,
+                             loss->lines == 1 ? "line of the log is" : "lines of the log are",
+                             strerror(loss->error));
     bool told =
         loss->cut ? put(fd, loss, text, len + 1, &written) : put(fd, loss, text + 1, len, &written);
     if (told)

@@ -29,6 +29,11 @@ static inline bool name_equal(const char *a, const char *b)
 {
     return name_compare(a, b) == 0;
 }
+/* Get the ending of a regular noun after the number `count`: "" or "s". */
+static inline const char *plural_s(uint64_t count)
+{
+    return count == 1 ? "" : "s";
+}
 static inline int ascii_lower(int c)
 {
     return c >= 'A' && c <= 'Z' ? c + ('a' - 'A') : c;

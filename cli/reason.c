@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "base/clock.h"
+#include "base/text.h"
 #include "cli/output.h"
 
 /* Get `between` and then `text`; "" if `text` is empty or "-". */
@@ -61,7 +62,7 @@ const char *text_departures(struct arena *a, const struct value *node)
     return arena_printf(a,
                         "was lost without notice %u time%s within an hour: %s it is in quarantine, "
                         "and takes no groups for a while",
-                        count, count == 1 ? "" : "s",
+                        count, plural_s(count),
                         left == 0 ? "when it comes up again" : "after the next time");
 }
 
@@ -102,8 +103,7 @@ const char *text_failovers(struct arena *a, const struct value *group)
     return arena_printf(a,
                         "%u failover%s since %s, as many as FailoverThreshold allows: if it fails "
                         "again before %s and restarts do not help, it stays Failed",
-                        count, count == 1 ? "" : "s", text_time(a, since_ms),
-                        text_time(a, until_ms));
+                        count, plural_s(count), text_time(a, since_ms), text_time(a, until_ms));
 }
 
 /* ----------------------------------------------------------------- candidates */

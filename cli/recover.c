@@ -84,7 +84,9 @@ static void show_survey(const struct cli *cli, const struct value *survey, uint6
     fprintf(out, "the last command in it is %s, of %s (%s), with %s\n",
             text_field(a, survey, "index"), text_time(a, stamp_ms),
             text_ago(a, clock_wall_ms(), stamp_ms), text_group_count(a, survey));
-    if (last > known)
+    if (last == known + 1)
+        fputs("1 entry of it is not known to be committed: it is kept, and counts\n", out);
+    else if (last > known)
         fprintf(out, "%llu entries of it are not known to be committed: they are kept, and count\n",
                 (unsigned long long)(last - known));
     fputc('\n', out);

@@ -146,7 +146,8 @@ static void show_end(const struct cli *cli, struct arena *a, const struct value 
 
     value_get_uint(answer, "dropped", &dropped);
     if (dropped > 0)
-        fprintf(out, "%llu more changes are left out\n", (unsigned long long)dropped);
+        fprintf(out, "%llu more %s left out\n", (unsigned long long)dropped,
+                dropped == 1 ? "change is" : "changes are");
     if (value_is_str(value_get(answer, "end"), "limit"))
         fputs("more would follow: the simulation reached its limit of commands\n", out);
     else if (value_get_uint(answer, "next_ms", &next_ms))

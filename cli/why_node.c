@@ -103,10 +103,10 @@ static void tell_node_status(const struct story *s, const struct value *node)
         fputs("Its groups wait for it to come back (ResiliencyPeriod).\n", s->out);
     if (value_get_uint(node, "quarantined_until_ms", &until_ms) && until_ms != 0)
         fprintf(s->out,
-                "It left %s times, and is in quarantine: that ends %s, or by `holdfast node "
+                "It left %s time%s, and is in quarantine: that ends %s, or by `holdfast node "
                 "resume %s`.\n",
-                text_field(s->a, node, "departures"), text_in(s->a, s->now_ms, until_ms),
-                text_field(s->a, node, "name"));
+                text_field(s->a, node, "departures"), plural_s(value_number(node, "departures")),
+                text_in(s->a, s->now_ms, until_ms), text_field(s->a, node, "name"));
     if (text_departures(s->a, node) != NULL)
         fprintf(s->out, "It %s.\n", text_departures(s->a, node));
     if (strcmp(text_field(s->a, value_get_map(node, "properties"), "AvoidPlacement"), "1") == 0)

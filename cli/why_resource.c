@@ -75,7 +75,7 @@ static void tell_verdict(const struct story *s, const struct value *r)
     fprintf(s->out, "What was done about it: %s", text_field(s->a, verdict, "cause_text"));
     if (restarts > 0)
         fprintf(s->out, " (%llu restart%s in this period)", (unsigned long long)restarts,
-                restarts == 1 ? "" : "s");
+                plural_s(restarts));
     fprintf(s->out, ",\n      %s.\n", text_command(s->a, verdict));
 }
 

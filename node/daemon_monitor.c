@@ -7,6 +7,7 @@
 #include "base/clock.h"
 #include "base/error.h"
 #include "base/log.h"
+#include "base/text.h"
 #include "node/daemon_private.h"
 #include "node/daemon_supervisor.h"
 #include "node/small_file.h"
@@ -51,7 +52,7 @@ static void on_monitor_ready(uint64_t incarnation, const struct monitor_resource
 {
     struct daemon *d = data;
 
-    log_info("monitor", "ready with %u resources", count);
+    log_info("monitor", "ready with %u resource%s", count, plural_s(count));
     exposure_set(d->exposure, supervisor_ends_container() ? "" : monitor_exposed(d->monitor),
                  monitor_is_old(d->monitor));
     d->monitor_ready_ms = clock_boot_ms();

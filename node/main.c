@@ -11,6 +11,7 @@
 #include "base/config_text.h"
 #include "base/error.h"
 #include "base/log.h"
+#include "base/text.h"
 #include "base/version.h"
 #include "node/daemon.h"
 #include "node/daemon_supervisor.h"
@@ -170,8 +171,8 @@ int main(int argc, char **argv)
         return 0;
     }
     if (check) {
-        printf("%s: good: node %s of cluster %s, %u peers\n", path, config.node, config.cluster,
-               config.peer_count);
+        printf("%s: good: node %s of cluster %s, %u peer%s\n", path, config.node, config.cluster,
+               config.peer_count, plural_s(config.peer_count));
         if (config.profile_unused)
             printf("%s: profile = %s has no effect: [timing] sets all of its numbers\n", path,
                    config.profile);

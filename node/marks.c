@@ -1,3 +1,4 @@
+#include "base/text.h"
 #include "node/marks_private.h"
 
 #include <assert.h>
@@ -443,9 +444,9 @@ static void explain(struct marks *m, unsigned agree, unsigned needed, uint64_t n
         return;
     m->explained = true;
     log_warn("marks",
-             "this node takes no part yet: %u other nodes must say that its data folder is the "
+             "this node takes no part yet: %u other node%s must say that its data folder is the "
              "newest, and %u did%s",
-             needed, agree,
+             needed, plural_s(needed), agree,
              mark_store_is_copy(m->config.store)
                  ? ". All of them, since the files in it were copied"
                  : "");

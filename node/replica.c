@@ -10,6 +10,7 @@
 #include "base/error.h"
 #include "base/log.h"
 #include "base/memory.h"
+#include "base/text.h"
 #include "net/msgpack.h"
 
 enum { MARKS_MAX = 64, RECALLED_MAX = 2 * NODES_MAX };
@@ -323,10 +324,9 @@ static void log_changes(const struct replica *r)
     }
     if (told < count)
         log_info("state",
-                 "[%" PRIu64
-                 "] and %u more changes by the same command, which are not written here: "
+                 "[%" PRIu64 "] and %u more change%s by the same command, not written here: "
                  "`holdfast group list` and `holdfast why GROUP` show what came of them",
-                 cluster_change(r->cluster, told)->index, count - told);
+                 cluster_change(r->cluster, told)->index, count - told, plural_s(count - told));
     log_release();
 }
 

@@ -7,6 +7,7 @@
 
 #include "base/error.h"
 #include "base/memory.h"
+#include "base/text.h"
 #include "net/rpc.h"
 #include "node/past.h"
 #include "node/peers.h"
@@ -234,8 +235,8 @@ static uint32_t quorum_refusal(struct survey *s)
                  name_of(s, leader, room));
     else if (here > voters / 2)
         snprintf(s->refusal, sizeof s->refusal,
-                 "%u of %u voters can be reached, which is a majority: they will elect a leader",
-                 here, voters);
+                 "%u of %u voter%s can be reached, which is a majority: a leader will be elected",
+                 here, voters, plural_s(voters));
     return s->refusal[0] != '\0' ? ERROR_INVALID_STATE : 0;
 }
 

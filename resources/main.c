@@ -152,8 +152,8 @@ static void end_leftovers(const char *dir)
     unsigned count = leftover_end(dir);
 
     if (count > 0)
-        log_warn("monitor", "ended %u processes of services that outlived an earlier monitor",
-                 count);
+        log_warn("monitor", "ended %u process%s of services that outlived an earlier monitor",
+                 count, count == 1 ? "" : "es");
 }
 
 static void write_pid(const char *dir)

@@ -171,7 +171,7 @@ uint32_t replace_check(const struct cluster *c, const struct node_record *n,
         return refuse(reply, ERROR_INVALID_STATE, "%s is being fenced: it can come back after that",
                       n->node.name);
     if ((cmd->join.flags & NODE_UP_WITNESS) != 0 && n->group_count > 0)
-        return refuse(reply, ERROR_INVALID_STATE, "%s cannot be a witness: it owns %u groups",
-                      n->node.name, n->group_count);
+        return refuse(reply, ERROR_INVALID_STATE, "%s cannot be a witness: it owns %u group%s",
+                      n->node.name, n->group_count, refusal_plural_s(c, n->group_count));
     return 0;
 }

@@ -40,6 +40,8 @@ enum { CAUSE_NODE_LEVEL = 3 };
 /* From this level on, a refusal says that the node is a witness. Needs a level, since replies are
  * part of the state. */
 enum { WITNESS_TOLD_LEVEL = 3 };
+/* From this level on, a refusal says "1 group", not "1 groups". */
+enum { SINGULAR_LEVEL = 3 };
 /* From this level on, thousands of groups are placed or started a few at a time: rescue.c. */
 enum { TURNS_LEVEL = 3 };
 /* From this level on, the state says when a node's lease ran out. */

@@ -4,6 +4,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "groupmgr/state/level.h"
+
 uint32_t refuse(struct reply *reply, uint32_t code, const char *format, ...)
 {
     va_list args;
@@ -16,6 +18,11 @@ uint32_t refuse(struct reply *reply, uint32_t code, const char *format, ...)
     for (size_t len = strlen(reply->detail); !utf8_is_valid(reply->detail, len);)
         reply->detail[--len] = '\0';
     return code;
+}
+
+const char *refusal_plural_s(const struct cluster *c, unsigned count)
+{
+    return c->level >= SINGULAR_LEVEL ? plural_s(count) : "s";
 }
 
 uint32_t instructions_check(const struct instructions *given, struct reply *reply)

@@ -15,6 +15,7 @@
 #include "base/error.h"
 #include "base/log.h"
 #include "base/memory.h"
+#include "base/text.h"
 #include "net/msgpack.h"
 #include "net/rpc.h"
 #include "resources/monitor/host_private.h"
@@ -115,7 +116,8 @@ static void host_shutdown(struct host *h)
 
     if (h->shutting_down)
         return;
-    log_info("monitor", "shutting down: terminating %u resources", HASH_COUNT(h->entries));
+    log_info("monitor", "shutting down: terminating %u resource%s", HASH_COUNT(h->entries),
+             plural_s(HASH_COUNT(h->entries)));
     h->shutting_down = h->env.ending = true;
     HASH_ITER(hh, h->entries, e, next)
     {
@@ -391,7 +393,8 @@ static void prepare_cgroups(struct host *h)
              digest_bytes(h->dir, strlen(h->dir)));
     left = cgroup_sweep(own, prefix);
     if (left > 0)
-        log_warn("monitor", "ended %u resources that an earlier monitor left behind", left);
+        log_warn("monitor", "ended %u resource%s that an earlier monitor left behind", left,
+                 plural_s(left));
     h->cgroup_prefix = xasprintf("%s/%s", own, prefix);
     free(own);
 }

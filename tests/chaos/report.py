@@ -21,7 +21,8 @@ def again(result: Result) -> str:
 
 def text(result: Result) -> str:
     made = sum(fault["made"] for fault in result.faults)
-    out = [f"{made} fault{'s' * (made != 1)} in {result.seconds:.0f} s, {result.calls} calls"]
+    out = [f"{made} fault{'s' * (made != 1)} in {result.seconds:.0f} s, "
+           f"{result.calls} call{'s' * (result.calls != 1)}"]
     out += [f"longest time that {group} did not run: {gap:.1f} s" +
             (f", from second {result.gaps_at[group]:.0f} on" if group in result.gaps_at else "")
             for group, gap in sorted(result.gaps.items())]

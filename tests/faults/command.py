@@ -123,7 +123,8 @@ def warn_before(c, nodes):
     for n in members(c):
         if n["name"] in nodes and n.get("departures_left") in (0, 1) and n["departures"]:
             name = n["name"]
-            warn(f"{name} went without a word {n['departures']} times within an hour. If it loses "
+            times = f"{n['departures']} time{'s' * (n['departures'] != 1)}"
+            warn(f"{name} went without a word {times} within an hour. If it loses "
                  f"its lease now it is in quarantine when it is back, and takes no groups for a "
                  f"while: `holdfast node resume {name}` ends that, `holdfast cluster set "
                  f"QuarantineThreshold=0` prevents it")

@@ -54,6 +54,13 @@ def test_the_sample_is_a_configuration_without_its_marks(manuals: pathlib.Path) 
         BIN / "holdfastd", "--check", "--config", file)
 
 
+def test_the_check_counts_one_peer_in_the_singular(tmp_path: pathlib.Path) -> None:
+    file = tmp_path / "alone.conf"
+    file.write_text(f"[node]\nname = n1\ndata = {tmp_path}\n"
+                    "[cluster]\nname = c\npeers = n1=127.0.0.1:7400\n")
+    assert ", 1 peer\n" in run(BIN / "holdfastd", "--check", "--config", file)
+
+
 @pytest.mark.parametrize("option", ["--check", "--print"])
 def test_the_daemon_checks_the_default_file(option: str) -> None:
     """Whether this machine has that file or not, naming it changes nothing."""
