@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "groupmgr/rules/quarantine.h"
 #include "groupmgr/state/departed.h"
 #include "groupmgr/state/digest.h"
 #include "groupmgr/state/predicates.h"
@@ -51,7 +52,12 @@ void node_empty(struct cluster *c, struct node_record *n, const char *text)
     n->node.disk = xstrdup("");
     n->node.life = (struct life_facts){0};
     n->node.lapse = (struct lapse){0};
+    /* The node that comes back empty does not inherit the losses of this one. */
+    n->node.departures = 0;
+    n->node.departures_since_ms = 0;
     node_note(c, n, CAUSE_EVICTED, text);
+    if (n->node.quarantined_until_ms != 0)
+        quarantine_end(c, n);
 }
 
 uint32_t node_vacate(struct cluster *c, struct node_record *n, struct reply *reply)
@@ -131,7 +137,6 @@ static void group_replace(struct cluster *c, struct group_record *g, uint32_t ol
  * seldom replaced. */
 void node_replace(struct cluster *c, struct node_record *n, uint32_t next)
 {
-    uint64_t quarantined_until_ms = n->node.quarantined_until_ms;
     uint32_t old = n->node.id;
     struct group_record *g;
     unsigned at = 0;
@@ -146,7 +151,6 @@ void node_replace(struct cluster *c, struct node_record *n, uint32_t next)
     c->nodes[c->node_count - 1] = n;
     n->node.id = next;
     timer_init(&n->quarantine, TIMER_QUARANTINE, next, n, &n->node.quarantined_until_ms);
-    timer_set(c, &n->quarantine, quarantined_until_ms);
     for (unsigned i = 0; i < c->node_count; i++) {
         id_replace(&c->nodes[i]->node.drain_target, old, next);
         digest_touch(c, &c->nodes[i]->tracked);
