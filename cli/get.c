@@ -66,11 +66,14 @@ static int refuse_property(struct cli *cli, const char *kind, const struct prope
     const char *blank = cli->operand == NULL ? "" : " ";
     struct nearest nearest = {.word = wrong};
     struct arena *a = &cli->arena;
+    const char *hint = property_elsewhere(a, kind, "get", wrong);
 
     for (unsigned i = 0; i < count; i++)
         nearest_take(text_value(a, &all[i].pair->key), &nearest);
+    if (hint[0] == '\0')
+        hint = nearest_text(a, &nearest);
     cli_report(cli, arena_printf(a, "%s%s%s", kind, blank, name), ERROR_FILE_NOT_FOUND,
-               arena_printf(a, "it has no property %s%s", wrong, nearest_text(a, &nearest)),
+               arena_printf(a, "it has no property %s%s", wrong, hint),
                arena_printf(a, "holdfast %s get%s%s", kind, blank, name));
     return CLI_FAILED;
 }

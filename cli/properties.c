@@ -108,6 +108,45 @@ bool property_may_need_type(const char *name)
     return false;
 }
 
+/* Get the short names of the types that have a property `name`: "dummy or process"; NULL: none. */
+static const char *types_with(struct arena *a, const char *name)
+{
+    const char *list = NULL;
+
+    for (unsigned i = 0; i < type_count(); i++)
+        if (type_find_property(type_at(i), name) != NULL)
+            list = list == NULL ? type_at(i)->alias
+                                : arena_printf(a, "%s or %s", list, type_at(i)->alias);
+    return list;
+}
+
+const char *property_elsewhere(struct arena *a, const char *noun, const char *verb,
+                               const char *name)
+{
+    static const struct {
+        const char *noun, *whose, *operand;
+    } owners[] = {{"resource", "resources", " RESOURCE"},
+                  {"group", "groups", " GROUP"},
+                  {"node", "nodes", " NODE"},
+                  {"cluster", "the cluster", ""}};
+    const char *types = types_with(a, name), *list = NULL;
+    struct property_info info;
+
+    if (property_find(noun, NULL, name, &info)) /* The node or its functional level is too old. */
+        return "";
+    if (types != NULL && strcmp(noun, "resource") == 0)
+        list = arena_printf(a, "resources of type %s", types);
+    else if (types != NULL)
+        list =
+            arena_printf(a, "resources of type %s (`holdfast resource %s RESOURCE`)", types, verb);
+    for (size_t i = 0; i < sizeof owners / sizeof owners[0]; i++)
+        if (property_find(owners[i].noun, NULL, name, &info))
+            list = arena_printf(a, "%s%s%s (`holdfast %s %s%s`)", list != NULL ? list : "",
+                                list != NULL ? " and of " : "", owners[i].whose, owners[i].noun,
+                                verb, owners[i].operand);
+    return list == NULL ? "" : arena_printf(a, "; %s is a property of %s", name, list);
+}
+
 const struct measure *property_instruction(const char *type)
 {
     const struct type *t = type_find(type);

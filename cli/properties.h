@@ -29,6 +29,11 @@ bool property_find(const char *noun, const char *type, const char *name, struct 
 /* Returns whether some type has a property of this name that is a number or a list, so that its
  * text cannot be read without knowing the type. */
 bool property_may_need_type(const char *name);
+/* Get a hint for `name`, which an object of `noun` does not have, if other objects have it:
+ * "; Priority is a property of groups (`holdfast group set GROUP`)". `verb` is "set" or "get". ""
+ * if no other object has it. */
+const char *property_elsewhere(struct arena *a, const char *noun, const char *verb,
+                               const char *name);
 /* Get the words for the values that --set takes for resources of `type`. NULL if the type is
  * unknown. */
 const struct measure *property_instruction(const char *type);

@@ -7,6 +7,7 @@
 #include "base/text.h"
 #include "cli/candidates.h"
 #include "cli/output.h"
+#include "cli/properties.h"
 
 /* Longest word that is compared. */
 enum { LETTERS_MAX = 64 };
@@ -164,6 +165,15 @@ static const char *text_renaming(const struct cli *cli, const char *word)
     return "";
 }
 
+/* Get a hint if `word`, which was refused as a property, is set in another way; else "". */
+static const char *text_set_otherwise(struct cli *cli, const char *word)
+{
+    const char *renaming = text_renaming(cli, word);
+
+    return renaming[0] != '\0' ? renaming
+                               : property_elsewhere(&cli->arena, properties_noun(cli), "set", word);
+}
+
 /* Get a hint if `word`, which names no group, names a resource, or the other way round; else "". */
 static const char *text_other_kind(struct cli *cli, uint32_t code, const char *word)
 {
@@ -189,9 +199,11 @@ const char *suggest_after(struct cli *cli, const char *about, uint32_t code, con
 
     if (cli->quiet || cli->command == NULL || n.word[0] == '\0')
         return "";
-    if (code == ERROR_INVALID_PARAMETER && names_property(detail) &&
-        text_renaming(cli, n.word)[0] != '\0')
-        return text_renaming(cli, n.word);
+    if (code == ERROR_INVALID_PARAMETER && names_property(detail)) {
+        const char *hint = text_set_otherwise(cli, n.word);
+        if (hint[0] != '\0')
+            return hint;
+    }
     cli->quiet = true;
     take_all(&c, code, detail);
     other_kind = n.word[0] == '\0' ? "" : text_other_kind(cli, code, n.word);

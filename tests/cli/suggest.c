@@ -114,6 +114,52 @@ Test(suggest, a_name_that_is_no_property_is_changed_elsewhere)
     fake_stop(f);
 }
 
+Test(suggest, a_property_of_other_objects_is_told_as_theirs)
+{
+    static const struct {
+        const char *words[5], *refusal, *hint;
+    } cases[] = {
+        {{"resource", "set", "db", "Priority=high"},
+         "type Generic Application has no property \"Priority\"",
+         "; Priority is a property of groups (`holdfast group set GROUP`)"},
+        {{"resource", "set", "db", "CommandLine=x"},
+         "type Dummy has no property \"CommandLine\"",
+         "; CommandLine is a property of resources of type process"},
+        {{"group", "set", "web", "RestartAction=0"},
+         "RestartAction cannot be set here",
+         "of resources (`holdfast resource set RESOURCE`)"},
+        {{"group", "create", "web", "FencingRequired=1"},
+         "FencingRequired cannot be set here",
+         "of nodes (`holdfast node set NODE`) and of the cluster (`holdfast cluster set`)"},
+        {{"node", "set", "n1", "QuarantineThreshold=0"},
+         "QuarantineThreshold cannot be set here",
+         "of the cluster (`holdfast cluster set`)"},
+        {{"cluster", "set", "StopCommand=x"},
+         "StopCommand cannot be set here",
+         "of resources of type process (`holdfast resource set RESOURCE`)"},
+    };
+
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        struct refusal refusal = {87, cases[i].refusal};
+        struct fake *f = fake_start(refuse, &refusal);
+        struct run r = run_words(f, cases[i].words);
+
+        cr_expect(strstr(r.err, cases[i].hint), "%s", r.err);
+        run_release(&r);
+        fake_stop(f);
+    }
+}
+
+Test(suggest, get_tells_whose_property_it_is)
+{
+    struct fake *f = fake_start(NULL, NULL);
+    struct run r = RUN(f, "resource", "get", "db", "Priority");
+
+    cr_expect(strstr(r.err, "is a property of groups (`holdfast group get GROUP`)"), "%s", r.err);
+    run_release(&r);
+    fake_stop(f);
+}
+
 static void know_no_name(const struct fake_request *request, struct fake_answer *answer, void *data)
 {
     if (strstr(request->method, ".list") != NULL)
