@@ -158,6 +158,9 @@ struct change {
     const char *name;
     const char *doing; /* Said if the operation has begun: "going offline". */
     const char *done;  /* Said if nothing is left to do: "already offline". */
+    /* Get words instead of `done`, if the answer to the command at `index` leaves open what has
+     * happened. May be NULL. */
+    const char *(*find_done)(struct cli *cli, const struct change *change, uint64_t index);
     /* For --wait; `want` NULL: there is nothing to wait for. */
     const char *want;   /* The state to wait for; "": any but Failed. */
     const char *owner;  /* The owner to wait for, or NULL. */

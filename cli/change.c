@@ -24,6 +24,9 @@ static int say(struct cli *cli, const struct change *change, const struct value 
 {
     struct arena *a = &cli->arena;
     const char *detail = text_field(a, answer, "detail");
+    const char *done = code == 0 && change->find_done != NULL
+                           ? change->find_done(cli, change, value_number(answer, "index"))
+                           : change->done;
     FILE *out = cli->io->out;
 
     fprintf(out, "%s %s: ", change->kind, text_clean(a, change->name, strlen(change->name)));
@@ -32,7 +35,7 @@ static int say(struct cli *cli, const struct change *change, const struct value 
     else if (code == ERROR_CLUSTER_GROUP_QUEUED)
         fprintf(out, "queued (operation %s)", text_field(a, answer, "index"));
     else
-        fputs(text_clean(a, change->done, strlen(change->done)), out);
+        fputs(text_clean(a, done, strlen(done)), out);
     if (code == ERROR_RESOURCE_PROPERTIES_STORED)
         fputs(", in force when it is next brought online", out);
     if (strcmp(detail, "-") != 0)

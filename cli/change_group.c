@@ -119,6 +119,23 @@ static int read_owner(struct cli *cli, const char **ret)
     return status;
 }
 
+/* A move answers 0 both if the group is at the target already, and if it has changed its owner at
+ * once, because nothing of it runs. The index of the group's placement tells these apart. */
+static const char *find_moved(struct cli *cli, const struct change *change, uint64_t index)
+{
+    const struct value *group, *why;
+    uint64_t placed;
+
+    if (change->owner == NULL)
+        return change->done;
+    group = cli_read_quietly(cli, "group.get", change->name);
+    why = value_get_map(value_get_map(group, "placement"), "why");
+    if (!value_get_uint(why, "index", &placed))
+        return arena_printf(&cli->arena, "on %s", change->owner);
+    return placed < index ? arena_printf(&cli->arena, "already on %s", change->owner)
+                          : change->done;
+}
+
 int run_group_move(struct cli *cli)
 {
     const char *to = cli->options[OPTION_TO];
@@ -127,6 +144,7 @@ int run_group_move(struct cli *cli)
         .name = cli->operand,
         .doing = to == NULL ? "moving" : arena_printf(&cli->arena, "moving to %s", to),
         .done = to == NULL ? "moved" : arena_printf(&cli->arena, "moved to %s", to),
+        .find_done = find_moved,
         .want = "",
         .owner = to};
     struct call call;

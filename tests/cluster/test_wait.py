@@ -136,3 +136,10 @@ def test_a_mistyped_not_node_is_refused():
         c.cli("n1", "group", "create", "g")
         done = c.cli("n1", "wait", "group", "g", "offline", "--not-node", "n9", check=False)
         assert done.returncode == 1 and "5042" in done.stderr, done.stderr
+
+
+def test_a_move_to_the_owner_is_not_told_as_a_move():
+    with Cluster(count=2) as c:
+        c.cli("n1", "group", "create", "g", "--preferred", "n1")
+        for to, words in (("n1", "already on n1"), ("n2", "moved to n2"), ("n2", "already on n2")):
+            assert c.cli("n1", "group", "move", "g", "--to", to).stdout == f"group g: {words}\n"
