@@ -84,6 +84,9 @@ struct handler_ops {
     /* Get how long, in ms, the handler itself gives the resource to stop after offline(), by its
      * properties. The monitor expects no progress before that. NULL: 0. */
     uint64_t (*stop_ms)(const struct handler *h);
+    /* Get what the pending online(), offline() or check is waiting for, in `a`, for the text of a
+     * time-out. The function, or its result, is NULL if there is nothing to say. */
+    const char *(*waits_for)(const struct handler *h, struct arena *a);
     /* End everything at once. Cannot fail. Comes at most once, at any time after online(). One
      * OFFLINE follows when no process is left; other events are ignored. */
     void (*terminate)(struct handler *h);

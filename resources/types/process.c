@@ -37,6 +37,9 @@ struct handler {
     struct guardian_plan plan;
     uint64_t started_ms; /* When the command began, by clock_boot_ms(). */
     uv_timer_t timer; /* Next run of ReadyCommand; end of StopTimeout; a delayed report. */
+    bool ready_failed;  /* A run of ReadyCommand has failed, */
+    int ready_status;   /* the last one with this wait status. */
+    bool stop_ran;      /* A run of StopCommand has ended. */
     bool killed;        /* StopTimeout ran out. */
     bool misinstructed; /* The offline instruction was not valid. */
     bool lost;          /* The guardian was killed, so it has not run StopCommand. */
@@ -82,11 +85,11 @@ static void fail(struct handler *h, uint32_t code, const char *text)
     status(h, HANDLER_FAILED, code, text);
 }
 
-static const char *describe(struct handler *h, const char *who, int wait_status)
+static const char *describe(struct arena *a, const char *who, int wait_status)
 {
     if (WIFSIGNALED(wait_status))
-        return arena_printf(&h->arena, "%skilled by signal %d", who, WTERMSIG(wait_status));
-    return arena_printf(&h->arena, "%sexited with status %d", who, WEXITSTATUS(wait_status));
+        return arena_printf(a, "%skilled by signal %d", who, WTERMSIG(wait_status));
+    return arena_printf(a, "%sexited with status %d", who, WEXITSTATUS(wait_status));
 }
 
 /* ----------------------------------------------------------- from the guardian */
@@ -131,7 +134,7 @@ static bool is_backgrounded(const struct handler *h, int wait_status)
 static void on_exited(int wait_status, void *data)
 {
     struct handler *h = data;
-    const char *text = describe(h, "", wait_status);
+    const char *text = describe(&h->arena, "", wait_status);
 
     h->context->events->pid(0, h->context->data);
     if (is_backgrounded(h, wait_status))
@@ -158,22 +161,25 @@ static void on_ran(enum guardian_command command, int wait_status, void *data)
     bool good = WIFEXITED(wait_status) && WEXITSTATUS(wait_status) == 0;
 
     h->undone = h->plan.only_undo;
+    h->stop_ran |= command == GUARDIAN_STOP;
     if (command == GUARDIAN_READY && h->state == PROCESS_WAITING) {
+        h->ready_failed = !good;
+        h->ready_status = wait_status;
         if (good)
             become_online(h);
         else
             uv_timer_start(&h->timer, on_ready_again, number(h, "ReadyInterval"), 0);
     } else if (command == GUARDIAN_CHECK && h->state == PROCESS_ONLINE) {
-        h->context->events->alive(good, good ? "" : describe(h, "CheckCommand ", wait_status),
-                                  h->context->data);
+        h->context->events->alive(
+            good, good ? "" : describe(&h->arena, "CheckCommand ", wait_status), h->context->data);
     } else if (command == GUARDIAN_STOP && h->state == PROCESS_STOPPING && !h->killed && !good) {
         log_warn("process", "%s: %s; sending SIGTERM", h->context->resource,
-                 describe(h, "StopCommand ", wait_status));
+                 describe(&h->arena, "StopCommand ", wait_status));
         guardian_stop(h->guardian, true);
     } else if (command == GUARDIAN_STOP && !good) {
         /* The service has ended, so StopCommand may have found nothing to stop. */
         log_info("process", "%s: %s", h->context->resource,
-                 describe(h, "after its end: StopCommand ", wait_status));
+                 describe(&h->arena, "after its end: StopCommand ", wait_status));
     }
 }
 
@@ -417,6 +423,24 @@ static void process_is_alive(struct handler *h)
     guardian_run(h->guardian, GUARDIAN_CHECK);
 }
 
+/* The command line comes last in the text, since the cluster cuts long texts. */
+static const char *process_waits_for(const struct handler *h, struct arena *a)
+{
+    const char *const *commands = h->plan.commands;
+
+    if (h->state == PROCESS_WAITING && h->ready_failed)
+        return arena_printf(a, "ReadyCommand has not succeeded (last: %s): %s",
+                            describe(a, "", h->ready_status), commands[GUARDIAN_READY]);
+    if (h->state == PROCESS_WAITING)
+        return arena_printf(a, "ReadyCommand has not ended: %s", commands[GUARDIAN_READY]);
+    if (h->state == PROCESS_ONLINE && commands[GUARDIAN_CHECK] != NULL)
+        return arena_printf(a, "CheckCommand has not ended: %s", commands[GUARDIAN_CHECK]);
+    if (h->state == PROCESS_STOPPING && commands[GUARDIAN_STOP] != NULL)
+        return arena_printf(a, "StopCommand has not ended%s: %s", h->stop_ran ? " the service" : "",
+                            commands[GUARDIAN_STOP]);
+    return NULL;
+}
+
 static void on_closed(uv_handle_t *handle)
 {
     struct handler *h = handle->data;
@@ -437,6 +461,7 @@ const struct handler_ops process_handler = {
     .online = process_online,
     .offline = process_offline,
     .stop_ms = process_stop_ms,
+    .waits_for = process_waits_for,
     .terminate = process_terminate,
     .hurry = process_hurry,
     .is_alive = process_is_alive,

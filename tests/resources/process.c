@@ -376,6 +376,40 @@ Test(process, a_ready_command_that_never_succeeds_runs_into_the_pending_time_out
     world_teardown(&w);
 }
 
+/* Expect `text` in the time-out of a service whose `property` is `command`. A busy machine may not
+ * get as far as that command in time: then try again with twice the time. */
+static void expect_time_out(const char *property, const char *command, const char *text)
+{
+    struct world w;
+    bool told = false;
+
+    world_setup(&w);
+    for (uint32_t ms = 300; !told && ms < 20000; ms *= 2) {
+        struct monitor_order order = world_default_order(&w, RES, "process");
+
+        order.pending_timeout_ms = ms;
+        order.is_alive_ms = 20;
+        world_order(&w, order, "CommandLine", "exec sleep 1000", "Environment", mark(&w), property,
+                    command, NULL);
+        world_wait_life(&w, RES, order.operation, MONITOR_FAILED);
+        told = strstr(world_resource(&w, RES)->text, text) != NULL;
+    }
+    assert_text(&w, text);
+    world_teardown(&w);
+}
+
+Test(process, a_time_out_names_the_ready_command_and_its_last_status)
+{
+    expect_time_out("ReadyCommand", "exit 7",
+                    "online: ReadyCommand has not succeeded (last: exited with status 7): exit 7");
+}
+
+Test(process, a_time_out_names_the_command_that_hangs)
+{
+    expect_time_out("ReadyCommand", "sleep 999", "online: ReadyCommand has not ended: sleep 999");
+    expect_time_out("CheckCommand", "sleep 999", "check: CheckCommand has not ended: sleep 999");
+}
+
 Test(process, a_check_command_that_fails_is_a_failure)
 {
     struct world w;
