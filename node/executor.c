@@ -372,6 +372,16 @@ static bool end_wind_down_life(struct executor *x, uint64_t id)
     return true;
 }
 
+/* Keep the monitor's StopTimeout of `r` current: the stop after a failure begins without an
+ * order. */
+static void keep_stop_timeout(struct executor *x, const struct resource *r)
+{
+    struct local *l = executor_local(x, r->id);
+
+    if (l != NULL && local_may_run(l))
+        executor_tell_stop_timeout(x, l, r);
+}
+
 void executor_look_at(struct executor *x, uint64_t id)
 {
     const struct resource *r = cluster_resource(executor_state(x), id);
@@ -381,6 +391,8 @@ void executor_look_at(struct executor *x, uint64_t id)
         return;
     if (end_wind_down_life(x, id))
         return;
+    if (mine)
+        keep_stop_timeout(x, r);
     if (mine && r->state == RESOURCE_ONLINE_PENDING) {
         while_online_pending(x, local_get(x, id), r);
         report_lock(x, local_get(x, id), r);

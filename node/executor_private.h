@@ -35,6 +35,8 @@ struct local {
     unsigned reporting;  /* Number of reports under way for this resource. */
     uint64_t reported;   /* Index in the log of the last report; this copy may not have it yet. */
     bool held;           /* The start waits for the end of a provider. */
+    bool stop_timeout_told;   /* This daemon has given the monitor the StopTimeout, */
+    uint32_t stop_timeout_ms; /* and this was its value. */
     UT_hash_handle hh;
 };
 
@@ -103,6 +105,9 @@ void executor_go_on_looking(struct executor *x);
 /* Order the monitor to start `r`, or to take it offline, in the life that the state gives it. */
 void executor_order_online(struct executor *x, struct local *l, const struct resource *r);
 void executor_order_offline(struct executor *x, struct local *l, const struct resource *r);
+/* Give the monitor the properties of `r`, which may run, if it does not have the present
+ * StopTimeout. */
+void executor_tell_stop_timeout(struct executor *x, struct local *l, const struct resource *r);
 /* While winding down, take offline every resource that no running one depends on. */
 void executor_wind_down_step(struct executor *x);
 /* As executor_wind_down_step(), if only `id` has changed: look at its group only, since `id` may

@@ -4,6 +4,7 @@
 #include "base/bytes.h"
 #include "net/msgpack.h"
 #include "node/executor_private.h"
+#include "node/stop_times.h"
 
 static void write_properties(const struct resource *r, struct bytes *out)
 {
@@ -27,6 +28,34 @@ static void write_properties(const struct resource *r, struct bytes *out)
                 sink_str(s, p->text + at);
         }
     }
+}
+
+/* Note that the monitor gets the present StopTimeout of `r`. Returns whether it may have another
+ * one so far; false also if the type has no such property. */
+static bool note_stop_timeout(struct local *l, const struct resource *r)
+{
+    const struct type *t = type_find(r->type);
+    uint32_t ms;
+    bool known;
+
+    if (t == NULL || type_find_property(t, "StopTimeout") == NULL)
+        return false;
+    ms = stop_timeout_of(t, r);
+    known = l->stop_timeout_told && l->stop_timeout_ms == ms;
+    l->stop_timeout_told = true;
+    l->stop_timeout_ms = ms;
+    return !known;
+}
+
+void executor_tell_stop_timeout(struct executor *x, struct local *l, const struct resource *r)
+{
+    struct bytes properties = BYTES_INIT;
+
+    if (!note_stop_timeout(l, r))
+        return;
+    write_properties(r, &properties);
+    monitor_configure(x->monitor, r->id, &properties);
+    bytes_release(&properties);
 }
 
 void executor_order_online(struct executor *x, struct local *l, const struct resource *r)
@@ -54,6 +83,7 @@ void executor_order_online(struct executor *x, struct local *l, const struct res
     };
     l->ordered = r->operation;
     l->ordered_online = true;
+    (void)note_stop_timeout(l, r);
     monitor_online(x->monitor, &order);
     bytes_release(&properties);
 }

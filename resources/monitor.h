@@ -129,6 +129,10 @@ void monitor_online(struct monitor *m, const struct monitor_order *order);
 void monitor_offline(struct monitor *m, uint64_t id, uint64_t next, uint32_t pending_timeout_ms,
                      const struct bytes *properties, const uint8_t *instructions,
                      size_t instructions_len);
+/* Give a resource that starts or runs its present `properties`, encoded as in the online order.
+ * They count for a stop that comes without an offline order: after a failure, or at the end of the
+ * lease. Does nothing if the monitor is too old for this. */
+void monitor_configure(struct monitor *m, uint64_t id, const struct bytes *properties);
 /* Treat the resource as failed: terminate it, then report FAILED. */
 void monitor_fail(struct monitor *m, uint64_t id, uint64_t operation);
 /* Pause or resume the alive checks of a resource (maintenance), if `operation` is the order that it

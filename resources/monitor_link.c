@@ -577,6 +577,11 @@ bool monitor_feeds_watchdog(const struct monitor *m)
     return m->revision >= 3;
 }
 
+bool monitor_knows_configure(const struct monitor *m)
+{
+    return m->revision >= 5;
+}
+
 void monitor_shutdown(struct monitor *m, void (*done)(void *data), void *data)
 {
     bool ready = monitor_is_ready(m);

@@ -36,5 +36,7 @@ struct monitor_clocks *monitor_clocks(struct monitor *m);
 void monitor_ping(struct monitor *m);
 /* Ask the monitor to shut down. It has ended when the connection is closed and its lock is free. */
 void monitor_send_shutdown(struct rpc_conn *conn);
+/* Return whether the monitor knows the order `configure`. Valid while the link is ready. */
+bool monitor_knows_configure(const struct monitor *m);
 
 #endif

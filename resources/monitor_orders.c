@@ -150,6 +150,19 @@ void monitor_offline(struct monitor *m, uint64_t id, uint64_t next, uint32_t pen
     message_order(m, "offline", &message);
 }
 
+void monitor_configure(struct monitor *m, uint64_t id, const struct bytes *properties)
+{
+    struct message message;
+    struct sink *s;
+
+    if (monitor_conn(m) == NULL || !monitor_knows_configure(m))
+        return;
+    s = message_begin(&message, 2);
+    sink_kv_uint(s, "id", id);
+    sink_kv_bin(s, "properties", properties->data, properties->len);
+    message_order(m, "configure", &message);
+}
+
 void monitor_fail(struct monitor *m, uint64_t id, uint64_t operation)
 {
     struct message message;

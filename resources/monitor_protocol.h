@@ -12,6 +12,7 @@
  *               budget_ms, self_fencing}         the last two only if not 0 or false
  *   offline    {id, next, pending_timeout_ms, instructions: bin, properties: bin}
  *                                             properties: the present ones, if known
+ *   configure  {id, properties: bin}          the present ones, for the next stop (revision 5)
  *   fail       {id, operation}
  *   terminate  {id}
  *   watch      {id, operation, watched}
@@ -43,6 +44,8 @@
  *   1, or none   knows no such member
  *   2            knows self_fencing, but does not set the mark of base/reset_mark.h
  *   3            sets the mark, too
+ *   4            tells `exposed`
+ *   5            knows `configure`
  *
  * A monitor that does not know `budget_ms` uses 0: it ends resources sooner than the other nodes
  * expect, which is safe. Any thread. */
@@ -54,7 +57,7 @@
 #include "net/rpc.h"
 #include "resources/monitor.h"
 
-enum { MONITOR_PROTOCOL_VERSION = 1, MONITOR_PROTOCOL_REVISION = 4 };
+enum { MONITOR_PROTOCOL_VERSION = 1, MONITOR_PROTOCOL_REVISION = 5 };
 
 /* Limits for both sides. The answer to `attach` may list the 65536 resources that a node can
  * have. */

@@ -174,6 +174,22 @@ static uint32_t order_offline(struct host *h, const struct value *params)
     return 0;
 }
 
+static uint32_t order_configure(struct host *h, const struct value *params)
+{
+    const uint8_t *properties;
+    struct unit *u;
+    uint64_t id;
+    size_t len;
+
+    if (!value_get_uint(params, "id", &id) ||
+        !value_get_bin(params, "properties", &properties, &len))
+        return ERROR_INVALID_PARAMETER;
+    u = find_unit(h, id);
+    if (u != NULL)
+        unit_configure(u, properties, len);
+    return 0;
+}
+
 static uint32_t order_fail(struct host *h, const struct value *params)
 {
     uint64_t id, operation;
@@ -296,9 +312,11 @@ static void host_on_request(struct rpc_conn *c, struct rpc_request *r, const cha
         const char *method;
         uint32_t (*obey)(struct host *h, const struct value *params);
     } orders[] = {
-        {"online", order_online},       {"offline", order_offline}, {"fail", order_fail},
-        {"terminate", order_terminate}, {"control", order_control}, {"shutdown", order_shutdown},
-        {"watch", order_watch},         {"try_watchdog", NULL}, /* Sends its own reply. */
+        {"online", order_online},   {"offline", order_offline},
+        {"fail", order_fail},       {"terminate", order_terminate},
+        {"control", order_control}, {"shutdown", order_shutdown},
+        {"watch", order_watch},     {"configure", order_configure},
+        {"try_watchdog", NULL}, /* Sends its own reply. */
     };
     struct host *h = data;
     size_t i = 0;

@@ -344,6 +344,17 @@ void unit_offline(struct unit *u, const struct unit_stop *stop)
     }
 }
 
+void unit_configure(struct unit *u, const uint8_t *properties, size_t len)
+{
+    if (u->waiting != NULL && u->waiting->code == 0)
+        life_renew(u->waiting, properties, len);
+    if (u->state != MONITOR_ONLINE_PENDING && u->state != MONITOR_ONLINE)
+        return;
+    life_renew(u->life, properties, len);
+    if (u->life->ops->configured != NULL)
+        u->life->ops->configured(u->handler);
+}
+
 void unit_fail(struct unit *u, uint64_t operation, uint32_t code, const char *text)
 {
     if (operation == u->operation && unit_is_live(u) && u->state != MONITOR_TERMINATING)

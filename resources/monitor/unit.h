@@ -56,6 +56,9 @@ struct unit_stop {
     size_t instructions_len;
 };
 void unit_offline(struct unit *u, const struct unit_stop *stop);
+/* Take the present properties, for the next stop. A stop that is under way keeps those that it
+ * began with. */
+void unit_configure(struct unit *u, const uint8_t *properties, size_t len);
 /* Terminate the resource, then report FAILED. Does nothing if `operation` is not the present
  * one. */
 void unit_fail(struct unit *u, uint64_t operation, uint32_t code, const char *text);

@@ -132,6 +132,10 @@ static bool guardian_hear_one(struct guardian *g)
     struct guardian_message m;
     ssize_t n = recv(g->fd, &m, sizeof m, MSG_DONTWAIT);
 
+    /* If the guardian has ended with an order unread, this error comes once, before its last
+     * messages. */
+    if (n < 0 && errno == ECONNRESET)
+        n = recv(g->fd, &m, sizeof m, MSG_DONTWAIT);
     if (n == sizeof m) {
         hear(g, &m);
         return true;

@@ -99,7 +99,7 @@ struct guardian *guardian_start(struct guardians *gs, const struct guardian_plan
 /* Run one of the plan's commands beside the service; ran() follows. A command that runs already is
  * not started again. */
 void guardian_run(struct guardian *g, enum guardian_command command);
-/* Replace the plan's undo_ms. Call it only right before guardian_stop() or guardian_kill(). */
+/* Replace the plan's undo_ms. A STOP that runs after a kill already keeps its time. */
 void guardian_set_undo(struct guardian *g, uint32_t undo_ms);
 /* Stop in good order: processes that outlive the main process may go on until guardian_kill(). With
  * `terminate`, send SIGTERM to the main process's group now. */

@@ -62,8 +62,8 @@ struct handler_context {
     uint32_t budget_ms; /* Time to end the resource after the end of the lease; 0: at once. */
     const struct type *type;
     const struct value *properties; /* Checked against the type, required ones are there. */
-    const struct value *newest;     /* The properties when the offline order came: read those here
-                                     * that take effect with the next stop. */
+    const struct value *newest;     /* The properties as they were last set before the stop: read
+                                     * those here that take effect with the next stop. */
     const struct handler_events *events;
     void *data; /* For the events. */
 };
@@ -77,6 +77,9 @@ struct handler_ops {
     struct handler *(*open)(const struct handler_context *context);
     /* Start. Ends with ONLINE or FAILED. */
     void (*online)(struct handler *h, const uint8_t *instructions, size_t len);
+    /* The context's `newest` properties were replaced while the resource starts or runs. May be
+     * NULL. */
+    void (*configured)(struct handler *h);
     /* Stop in good order. Ends with OFFLINE or FAILED. May come while online() is still going on:
      * then report nothing for online() any more. If the instructions are malformed, ends with
      * FAILED and ERROR_INVALID_DATA. */

@@ -332,9 +332,21 @@ static void process_online(struct handler *h, const uint8_t *instructions, size_
         .cgroup = h->context->cgroup,
         .host_processes = number(h, "HostProcesses") != 0,
         .budget_ms = h->context->budget_ms,
-        .undo_ms = number(h, "StopTimeout"),
+        .undo_ms = stop_timeout_ms(h),
     };
     h->guardian = guardian_start(h->context->guardians, &h->plan, &process_guardian_events, h);
+}
+
+/* The guardian runs StopCommand by itself when the service ends, so it must know the time for that
+ * beforehand. */
+static void process_configured(struct handler *h)
+{
+    if (h->guardian == NULL || h->plan.undo_ms == stop_timeout_ms(h))
+        return;
+    h->plan.undo_ms = stop_timeout_ms(h);
+    guardian_set_undo(h->guardian, h->plan.undo_ms);
+    log_info("process", "%s: StopTimeout is %" PRIu32 " ms from now on", h->context->resource,
+             h->plan.undo_ms);
 }
 
 /* ------------------------------------------------------------------ offline */
@@ -459,6 +471,7 @@ const struct handler_ops process_handler = {
     .type = "Generic Application",
     .open = process_open,
     .online = process_online,
+    .configured = process_configured,
     .offline = process_offline,
     .stop_ms = process_stop_ms,
     .waits_for = process_waits_for,

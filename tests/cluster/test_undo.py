@@ -7,7 +7,7 @@ import signal
 import time
 
 import pytest
-from harness import IO_PENDING, Client, Cluster, wait_for
+from harness import IO_PENDING, Client, Cluster, wait_for, wait_for_log
 
 TAKE = "ln -s $HOLDFAST_NODE {0}/address || echo $HOLDFAST_NODE >>{0}/clash; exec sleep 1000"
 GIVE_BACK = "sleep 0.5; rm {0}/address"
@@ -142,3 +142,21 @@ def test_the_budget_comes_with_the_first_stop_command():
         c.cli("n1", "resource", "set", "plain", "TerminateBudget=0")
         c.cli("n1", "resource", "set", "plain", "StopCommand=false")
         assert budget(c, "plain") == 0, "it was somebody's wish"
+
+
+@pytest.mark.parametrize("end", ["by itself", "on request"])
+def test_a_stop_timeout_that_was_set_since_counts_after_a_failure(folder, end):
+    with Cluster(count=1) as c:
+        c.cli("n1", "group", "create", "g")
+        c.cli("n1", "resource", "create", "g/r", "--type", "process", "RestartAction=0",
+              f"CommandLine=until [ -e {folder}/end ]; do sleep 0.05; done", "ReadyCommand=true",
+              f"StopCommand=sleep 0.5; touch {folder}/undone", "StopTimeout=10ms")
+        c.cli("n1", "group", "online", "g", "--wait")
+        c.cli("n1", "resource", "set", "r", "StopTimeout=1min")
+        if end == "by itself":
+            wait_for_log(c.dir / "n1" / "monitor.log", "r: StopTimeout is 60000 ms")
+            (folder / "end").touch()
+        else:
+            c.cli("n1", "resource", "fail", "r")
+        c.cli("n1", "wait", "resource", "r", "failed")
+        assert (folder / "undone").exists()
