@@ -9,7 +9,11 @@
 #include "cli/call.h"
 #include "cli/output.h"
 
-enum { LINES_PRESET = 20, POLL_MS = 250 };
+enum {
+    LINES_PRESET = 20,
+    POLL_MS = 250,
+    QUORUM_WAIT_MS = 2000, /* After this time the node's own copy of the state is good enough. */
+};
 
 int cli_read_logs(struct cli *cli, const char *resource, const char *node, unsigned lines,
                   const struct value *after, struct arena *a, const struct value **ret)
@@ -84,6 +88,42 @@ static void tell_elsewhere(const struct cli *cli, struct arena *a, const char *n
             text_clean(a, name, strlen(name)), node);
 }
 
+/* Read the resource, but wait only briefly for the answer, and report no error. */
+static int read_briefly(struct cli *cli, const char *words, const struct value **ret)
+{
+    uint64_t deadline_ms = cli->deadline_ms;
+    int status;
+
+    cli->deadline_ms = clock_boot_ms() + (cli->timeout_ms / 2 < QUORUM_WAIT_MS ? cli->timeout_ms / 2
+                                                                               : QUORUM_WAIT_MS);
+    cli->quiet = true;
+    status = cli_read_resource(cli, words, ret);
+    cli->quiet = false;
+    cli->deadline_ms = deadline_ms;
+    return status;
+}
+
+/* Check `words`, NAME or GROUP/NAME, and get the name of the resource. Without a quorum, go on as
+ * with --stale: logs are needed most when the cluster is in trouble. */
+static int find_resource(struct cli *cli, const char *words, const char **ret_name)
+{
+    const struct value *resource = NULL;
+    int status = read_briefly(cli, words, &resource);
+
+    if (status == CLI_TIMED_OUT || (status == CLI_FAILED && code_is_of_node_state(cli->refused))) {
+        cli->options[OPTION_STALE] = "";
+        status = read_briefly(cli, words, &resource);
+    }
+    *ret_name = resource_plain_name(words);
+    if (status == CLI_FAILED && cli->refused == ERROR_CLUSTER_NODE_NOT_READY)
+        return CLI_DONE;    /* The node knows no resources yet, and looks for a log of that name. */
+    if (status != CLI_DONE) /* Ask once more, and report the error. */
+        status = cli_read_resource(cli, words, &resource);
+    if (status == CLI_DONE)
+        value_get_str(resource, "name", SIZE_MAX, ret_name);
+    return status;
+}
+
 static int follow(struct cli *cli, const char *name, unsigned lines, const struct value *last)
 {
     const struct timespec pause = {.tv_nsec = POLL_MS * 1000000L};
@@ -91,7 +131,7 @@ static int follow(struct cli *cli, const char *name, unsigned lines, const struc
     int status = CLI_DONE;
 
     while (status == CLI_DONE) {
-        const struct value *logs, *resource;
+        const struct value *logs;
         struct arena a = {0};
 
         if (cli->deadline_ms != 0 && clock_boot_ms() + POLL_MS >= cli->deadline_ms) {
@@ -108,7 +148,7 @@ static int follow(struct cli *cli, const char *name, unsigned lines, const struc
         cli->quiet = false;
         if (status != CLI_DONE) {
             arena_release(&a);
-            status = cli_read_resource(cli, name, &resource);
+            status = find_resource(cli, cli->operand, &name);
             continue;
         }
         print_logs(cli, &a, logs);
@@ -124,13 +164,11 @@ int run_resource_logs(struct cli *cli)
 {
     const char *lines = cli->options[OPTION_LINES], *name;
     unsigned count = lines == NULL ? LINES_PRESET : (unsigned)strtoul(lines, NULL, 10);
-    const struct value *resource, *logs;
-    int status = cli_read_resource(cli, cli->operand, &resource);
+    const struct value *logs;
+    int status = find_resource(cli, cli->operand, &name);
 
     if (status != CLI_DONE)
         return status;
-    if (!value_get_str(resource, "name", SIZE_MAX, &name))
-        name = cli->operand;
     status = cli_read_logs(cli, name, cli->options[OPTION_NODE], count, NULL, &cli->arena, &logs);
     if (status != CLI_DONE)
         return status;

@@ -12,6 +12,7 @@
 
 #include "base/error.h"
 #include "base/memory.h"
+#include "consensus/consensus.h"
 #include "net/msgpack.h"
 #include "node/api/handlers.h"
 #include "node/api/private.h"
@@ -257,6 +258,21 @@ static struct elsewhere find_elsewhere(struct cluster *c, const struct resource 
     return found;
 }
 
+/* Answer on a node that was started without a quorum. Its copy of the state does not have the
+ * resource yet, but its own logs can be found by name. */
+static void serve_unread(const struct request *request, const struct wish *w)
+{
+    const struct api *a = request->api;
+    const char *node = a->config.file->node;
+
+    value_get_str(request->params, "node", NAME_BYTES_MAX, &node);
+    if (name_equal(node, a->config.file->node))
+        read_here(a, request->rpc, w, &(struct elsewhere){.node = ""});
+    else
+        rpc_reply_error(request->rpc, ERROR_CLUSTER_NODE_NOT_READY,
+                        "until it has a quorum it shows only its own logs: ask the other node");
+}
+
 /* Answer from this node's copy of the state without waiting for a newer one: the caller has just
  * looked at the resource. */
 void serve_logs(const struct request *request)
@@ -270,6 +286,10 @@ void serve_logs(const struct request *request)
     const struct node *n;
     const char *name = "";
 
+    if (r == NULL && consensus_arrived_ms(a->consensus) == 0) {
+        serve_unread(request, &w);
+        return;
+    }
     if (r == NULL) {
         rpc_reply_error(request->rpc, ERROR_RESOURCE_NOT_FOUND, w.name);
         return;

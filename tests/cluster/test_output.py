@@ -142,3 +142,20 @@ def test_after_a_failover_the_log_of_the_node_before_is_named():
         assert c.json("n1", "group", "show", "web")["owner"] == "n2"
         for node in c.names:
             assert c.cli(node, "resource", "logs", "web-r").stderr == ""
+
+
+def test_logs_need_no_quorum():
+    with Cluster(count=3) as c:
+        make(c, "web", "echo last words; exec sleep 1000")
+        c.cli("n1", "group", "online", "web", "--node", "n1", "--wait")
+        c.script("kill", "n2")
+        c.script("kill", "n3")
+        for words in (["web-r"], ["web/web-r", "--stale"], ["web-r", "--node", "n1"]):
+            assert c.cli("n1", "resource", "logs", *words).stdout.endswith("last words\n")
+        assert "no such resource" in c.cli("n1", "resource", "logs", "db", check=False).stderr
+
+        c.script("kill", "n1")
+        c.script("start", "n1", "--no-wait")
+        wait_for(lambda: c.cli("n1", "cluster", "status", "--stale", check=False).returncode == 0)
+        done = c.cli("n1", "resource", "logs", "web/web-r")
+        assert done.stdout.endswith("last words\n") and "no quorum" in done.stderr, done
