@@ -121,8 +121,10 @@ static bool attempt(struct cli *cli, const struct call *call, struct once *once,
         if (outcome->code != 0)
             return first;
     }
-    outcome->code = call->changing ? once_ask(once, cli->client, timeout_ms + GRACE_MS) : 0;
+    outcome->code =
+        call->changing ? once_ask(once, cli->client, timeout_ms + GRACE_MS, a, &message) : 0;
     if (outcome->code == 0) {
+        message = NULL;
         call_encode(call, once->until_ms, &params);
         outcome->code = client_call(cli->client, call->method, &params, timeout_ms + GRACE_MS, a,
                                     ret, &message);

@@ -10,6 +10,9 @@
 #include "cli/output.h"
 #include "cli/suggest.h"
 
+const char refused_node_remedy[] =
+    "correct that on the node where it is wrong, and restart holdfastd there";
+
 /* Get the text of a refusal. The node's message only names what it is about ("db", "Demo has 2
  * resources"), which says little alone: put the meaning of the code before it, unless it is there
  * already, and leave out what `about` ("group Demo") says. */
@@ -63,6 +66,8 @@ static const char *advice_if_refused(struct cli *cli, const struct call_outcome 
         return NULL;
     switch (o->code) {
     case ERROR_CLUSTER_NO_QUORUM:
+        if (strstr(o->message, " refuses this node") != NULL)
+            return refused_node_remedy;
         return arena_printf(a,
                             "start nodes, or mend the network, until a majority is up; "
                             "`holdfast cluster status --stale` names the missing nodes%s",

@@ -24,6 +24,9 @@ struct call_outcome {
     const char *message; /* In the arena; "" if none. */
 };
 
+/* What to do if another node refuses the one that was asked. */
+extern const char refused_node_remedy[];
+
 /* Report why the call that concerns `about` failed. Returns an enum cli_exit. */
 int exit_status_tell(struct cli *cli, const char *about, const struct call_outcome *o);
 

@@ -296,8 +296,36 @@ static void find_level(const struct finder *f, const struct value *status)
             "once none is to go back to an older version: `holdfast cluster update-level`");
 }
 
-/* "n2 (10.0.0.2:7400), n3 (10.0.0.3:7400)": the voters that do not answer. NULL: not known. */
-static const char *find_missing(const struct finder *f, const struct value *survey)
+/* Returns whether `list`, which may be NULL, has an object with the `id` of `node`. */
+static bool lists_node(const struct value *list, const struct value *node)
+{
+    for (uint32_t i = 0; list != NULL && i < list->len; i++)
+        if (value_number(&list->items[i], "id") == value_number(node, "id"))
+            return true;
+    return false;
+}
+
+/* Warn of the nodes that refuse the node that answers. With a quorum the fault is theirs, and
+ * find_node() tells it, unless they have never been up. */
+static void find_refusals(const struct finder *f, const struct value *status)
+{
+    const struct value *refusals = value_get_array(status, "refused_by");
+
+    for (uint32_t i = 0; refusals != NULL && i < refusals->len; i++) {
+        const struct value *r = &refusals->items[i];
+
+        if (status_quorum_is_lost(status) || !lists_node(value_get_array(status, "nodes"), r))
+            add(f, STYLE_BAD,
+                arena_printf(f->a, "node %s refuses this node, saying \"%s\"",
+                             text_field(f->a, r, "node"), text_field(f->a, r, "text")),
+                refused_node_remedy);
+    }
+}
+
+/* "n2 (10.0.0.2:7400), n3 (10.0.0.3:7400)": the voters that do not answer, not even with one of the
+ * `refusals`. NULL: not known. */
+static const char *find_missing(const struct finder *f, const struct value *survey,
+                                const struct value *refusals)
 {
     const struct value *members = value_get_array(survey, "members");
     const char *list = "";
@@ -306,7 +334,7 @@ static const char *find_missing(const struct finder *f, const struct value *surv
         const struct value *m = &members->items[i];
         const char *name = text_field(f->a, m, "name"), *address = text_field(f->a, m, "address");
         if (!value_is_true(m, "dropped") || value_is_true(m, "reached") ||
-            !value_is_str(value_get(m, "role"), "voter"))
+            !value_is_str(value_get(m, "role"), "voter") || lists_node(refusals, m))
             continue;
         if (strcmp(name, "-") == 0)
             name = arena_printf(f->a, "node %s", text_field(f->a, m, "id"));
@@ -317,13 +345,28 @@ static const char *find_missing(const struct finder *f, const struct value *surv
     return members == NULL ? NULL : list;
 }
 
-/* Explain the missing quorum. The advice to give up the other nodes' data comes last: they may be
- * about to start. */
+/* Get what to do about the `missing` voters; NULL: it is not known which they are. The advice to
+ * give up their data comes last: they may be about to start. */
+static const char *remedy_for_missing(const struct finder *f, const char *missing)
+{
+    return arena_printf(
+        f->a,
+        "start holdfastd on %s; if it runs there, mend the network between the nodes; "
+        "only if too many are gone for good, see `holdfast cluster recover --help`",
+        missing == NULL ? "the others"
+                        : arena_printf(f->a, "%s, which %s not answer", missing,
+                                       strchr(missing, ',') != NULL ? "do" : "does"));
+}
+
+/* Explain the missing quorum. */
 static void find_quorum(const struct finder *f, const struct value *status,
                         const struct value *survey)
 {
     const struct value *copy = value_get_map(status, "copy");
-    const char *missing = find_missing(f, survey);
+    const struct value *refusals = value_get_array(status, "refused_by");
+    const char *missing = find_missing(f, survey, refusals);
+    bool none_missing = missing != NULL && missing[0] == '\0';
+    bool refused = refusals != NULL && refusals->len > 0;
     const char *text = "no quorum: nothing can be changed until a majority is up";
 
     if (copy_is_unread(copy))
@@ -331,17 +374,12 @@ static void find_quorum(const struct finder *f, const struct value *status,
                    ? "no quorum yet: the cluster's data is here, and nothing is lost; this node "
                      "goes on when enough of the others are up"
                    : "no quorum yet: this node has no data so far, and waits for the others";
-    if (missing != NULL && missing[0] == '\0') {
+    if (none_missing && !refused) {
         add(f, STYLE_BAD, text, "enough of them answer, and will elect a leader in a moment");
         return;
     }
     add(f, STYLE_BAD, text,
-        arena_printf(f->a,
-                     "start holdfastd on %s; if it runs there, mend the network between the nodes; "
-                     "only if too many are gone for good, see `holdfast cluster recover --help`",
-                     missing == NULL ? "the others"
-                                     : arena_printf(f->a, "%s, which %s not answer", missing,
-                                                    strchr(missing, ',') != NULL ? "do" : "does")));
+        refused && (missing == NULL || none_missing) ? NULL : remedy_for_missing(f, missing));
     if (copy_is_old(copy) && !copy_is_unread(copy))
         add(f, STYLE_BAD,
             arena_printf(f->a, "what follows is what node %s knew %s; the others may have gone on",
@@ -374,6 +412,7 @@ void warnings_find(struct warnings *w, struct arena *a, const struct value *stat
 
     *w = (struct warnings){0};
     find_level(&f, status);
+    find_refusals(&f, status);
     if (status_quorum_is_lost(status))
         find_quorum(&f, status, survey);
     find_standstill(&f, status);

@@ -140,7 +140,7 @@ static uint32_t connection_attempt(struct connection *c, const struct call *call
             return is_transient(code) || code == ERROR_ACCESS_DENIED ? code
                                                                      : RPC_S_SERVER_UNAVAILABLE;
     }
-    uint32_t code = call->changing ? once_ask(once, c->client, attempt_ms) : 0;
+    uint32_t code = call->changing ? once_ask(once, c->client, attempt_ms, a, &message) : 0;
     if (code == 0) {
         id.until_ms = once->until_ms;
         call_encode(call, call->changing ? &id : NULL, attempt_ms, &params);

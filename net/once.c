@@ -9,20 +9,19 @@
 /* How long a call may be repeated if the node does not say it. */
 enum { FOR_MS = 30000 };
 
-uint32_t once_ask(struct once *o, struct client *c, unsigned timeout_ms)
+uint32_t once_ask(struct once *o, struct client *c, unsigned timeout_ms, struct arena *a,
+                  const char **ret_message)
 {
     uint64_t now_ms = clock_boot_ms(), until_ms = 0, for_ms = FOR_MS;
     struct bytes params = BYTES_INIT;
     const struct value *result;
-    struct arena arena = {0};
     struct msgpack_sink m;
-    const char *message;
 
     if (o->uncertain)
         return 0;
     msgpack_sink_init(&m, &params);
     sink_map(&m.sink, 0);
-    uint32_t code = client_call(c, "cluster.time", &params, timeout_ms, &arena, &result, &message);
+    uint32_t code = client_call(c, "cluster.time", &params, timeout_ms, a, &result, ret_message);
     if (code == 0) {
         value_get_uint(result, "until_ms", &until_ms);
         value_get_uint(result, "for_ms", &for_ms);
@@ -32,7 +31,6 @@ uint32_t once_ask(struct once *o, struct client *c, unsigned timeout_ms)
     o->until_ms = until_ms;
     o->give_up_ms = now_ms + for_ms;
     bytes_release(&params);
-    arena_release(&arena);
     return code;
 }
 

@@ -28,9 +28,10 @@ struct once {
 };
 
 /* Ask the node that `c` is connected to for the time, unless the call must keep the one that it
- * has. Call this before each copy. Returns 0, or why the node gave no answer, as client_call()
- * does. */
-uint32_t once_ask(struct once *o, struct client *c, unsigned timeout_ms);
+ * has. Call this before each copy. Returns 0, or why the node gave no answer, with the
+ * node's message in `a`, as client_call() does. */
+uint32_t once_ask(struct once *o, struct client *c, unsigned timeout_ms, struct arena *a,
+                  const char **ret_message);
 
 /* Note the `code` that a copy got, from the node or from client_call(). */
 void once_note(struct once *o, uint32_t code);

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/memory.h"
+#include "base/text.h"
 #include "net/msgpack.h"
 #include "net/rpc.h"
 #include "node/peers.h"
@@ -169,6 +170,9 @@ void exposure_on_last_word(struct exposure *e, uint32_t id, const char *text)
         s->old_monitor = false;
     }
     snprintf(s->last_word, sizeof s->last_word, "%s", text);
+    /* A long text may have been cut inside a character. */
+    for (size_t len = strlen(s->last_word); !utf8_is_valid(s->last_word, len);)
+        s->last_word[--len] = '\0';
 }
 
 void exposure_on_hello(struct exposure *e, uint32_t id)

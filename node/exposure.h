@@ -37,7 +37,7 @@ void exposure_set_trouble(struct exposure *e, const char *text);
 void exposure_on_connected(struct exposure *e, uint32_t id);
 /* Node `id` has sent peer.exposed. */
 void exposure_on_remarks(struct exposure *e, uint32_t id, const struct value *params);
-/* The daemon of node `id` has ended, and `text` is the reason. */
+/* The daemon of node `id` has ended, or was refused, and `text` is the reason. */
 void exposure_on_last_word(struct exposure *e, uint32_t id, const char *text);
 /* A daemon of node `id` runs: forget why the former one ended. */
 void exposure_on_hello(struct exposure *e, uint32_t id);

@@ -25,6 +25,7 @@ struct peer {
     char version[VERSION_BYTES_MAX + 1];
     uint64_t retry_at_ms; /* On the loop's clock. */
     bool refusal_logged;
+    char *refusal; /* Why the node refused this one at the last attempt; NULL: it did not. */
     struct peer *next;
 };
 
@@ -43,6 +44,12 @@ static void peer_broke(struct peer *p)
     p->retry_at_ms = uv_now(p->peers->config.loop) + RETRY_MS;
 }
 
+static void peer_set_refusal(struct peer *p, const char *text)
+{
+    free(p->refusal);
+    p->refusal = xstrdup(text);
+}
+
 static void on_closed(struct rpc_conn *c, uint32_t code, void *data)
 {
     struct peer *p = data;
@@ -59,7 +66,7 @@ static void hello_answered(uint32_t code, const char *message, const struct valu
 {
     struct peer *p = data;
     const struct peers_config *c = &p->peers->config;
-    const char *fault = NULL, *version = NULL;
+    const char *fault = NULL, *version = NULL, *refusal = NULL;
     const char *disk;
     uint32_t id, epoch = EPOCH_FIRST;
 
@@ -70,6 +77,8 @@ static void hello_answered(uint32_t code, const char *message, const struct valu
         rpc_close(p->conn); /* In case only the peer's answer says so. */
         return;             /* on_closed() does the rest. */
     }
+    value_get_str(result, "only_marks", TEXT_BYTES_MAX, &refusal);
+    peer_set_refusal(p, code == ERROR_ACCESS_DENIED ? message : refusal);
     if (code != 0)
         fault = message;
     else if (!value_get_u32(result, "id", &id) ||
@@ -92,11 +101,11 @@ static void hello_answered(uint32_t code, const char *message, const struct valu
     peers_learn_version(p->peers, p->id, version);
     if (p->usable) /* This was called for peers_probe(). */
         return;
-    if (!value_get_str(result, "only_marks", TEXT_BYTES_MAX, &fault))
+    if (refusal == NULL)
         p->refusal_logged = false;
     else if (!p->refusal_logged) {
         log_warn("peers", "node %s refuses calls from this node: %s", c->label_of(p->id, c->data),
-                 fault);
+                 refusal);
         p->refusal_logged = true;
     }
     p->usable = true;
@@ -135,6 +144,7 @@ static void on_dialed(struct rpc_conn *conn, uint32_t code, void *data)
 
     p->dial = NULL;
     if (code != 0) {
+        peer_set_refusal(p, NULL);
         peer_broke(p);
         return;
     }
@@ -245,6 +255,14 @@ const char *peers_version(const struct peers *ps, uint32_t id)
     return NULL;
 }
 
+const char *peers_refusal(const struct peers *ps, uint32_t id)
+{
+    for (const struct peer *p = ps->list; p != NULL; p = p->next)
+        if (p->id == id)
+            return p->refusal;
+    return NULL;
+}
+
 void peers_probe(struct peers *ps, uint32_t id)
 {
     if (peers_get(ps, id) != NULL)
@@ -278,6 +296,7 @@ void peers_free(struct peers *ps)
         struct peer *p = ps->list;
         ps->list = p->next;
         free(p->address);
+        free(p->refusal);
         free(p);
     }
     free(ps);

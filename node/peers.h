@@ -82,6 +82,9 @@ void peers_learn_version(struct peers *p, uint32_t id, const char *version);
 /* Get the version that node `id` runs; NULL: not known. Borrowed until control returns to the
  * loop. */
 const char *peers_version(const struct peers *p, uint32_t id);
+/* Get why node `id` refused this node when it was last dialled, in its own words; NULL: it did not,
+ * or it did not answer. Borrowed until control returns to the loop. */
+const char *peers_refusal(const struct peers *p, uint32_t id);
 /* Ask node `id` again whether this node is a member; expelled() is called if it is not. */
 void peers_probe(struct peers *p, uint32_t id);
 

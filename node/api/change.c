@@ -57,10 +57,13 @@ static void change_answer(uint32_t code, const struct reply *reply, void *data)
     struct submitted *p = data;
     struct bytes result = BYTES_INIT;
     struct msgpack_sink m;
+    char refusal[READ_FAILURE_BYTES];
 
     if (p->lent.id != 0 && code == 0)
         take_back(p->api, p->lent);
-    if (code != 0) {
+    if (code == ERROR_CLUSTER_NO_QUORUM && api_tell_refusal(p->api, refusal, sizeof refusal)) {
+        rpc_reply_error(p->request, code, refusal);
+    } else if (code != 0) {
         rpc_reply_error(p->request, code,
                         reply != NULL && reply->detail[0] != '\0' ? reply->detail : NULL);
     } else if (!is_success(reply->code)) {

@@ -1,5 +1,6 @@
 /* Methods that other nodes call: see node/peers.h. */
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "base/clock.h"
@@ -7,6 +8,7 @@
 #include "base/digest.h"
 #include "base/error.h"
 #include "base/log.h"
+#include "base/memory.h"
 #include "consensus/consensus.h"
 #include "consensus/epoch.h"
 #include "consensus/founders.h"
@@ -176,6 +178,25 @@ static void log_refusal(const struct request *r, bool is_stranger, const char *f
                  replica_label(r->api->config.replica, id).text, r->caller->address, fault);
 }
 
+/* Show the refusal as the trouble of the caller, if that is a member which is down. Its data folder
+ * tells that it is, whatever its file calls the cluster. */
+static void show_refusal(const struct request *r, const char *fault)
+{
+    const struct node *n;
+    const char *disk = "";
+    uint32_t id = 0;
+    char *text;
+
+    value_get_u32(r->params, "id", &id);
+    value_get_str(r->params, "disk", TEXT_BYTES_MAX, &disk);
+    n = cluster_node(replica_cluster(r->api->config.replica), id);
+    if (n == NULL || n->state != NODE_DOWN || disk[0] == '\0' || strcmp(n->disk, disk) != 0)
+        return;
+    text = xasprintf("its daemon has called, and was refused: %s", fault);
+    exposure_on_last_word(r->api->config.exposure, id, text);
+    free(text);
+}
+
 /* Note what a node that was not refused says of itself. */
 static void hear_hello(const struct request *r)
 {
@@ -211,6 +232,8 @@ void serve_hello(const struct request *r)
 
     if (code != 0) {
         log_refusal(r, is_stranger, fault);
+        if (code == ERROR_ACCESS_DENIED)
+            show_refusal(r, fault);
         rpc_reply_error(r->rpc, code, fault);
         return;
     }

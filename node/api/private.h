@@ -59,8 +59,11 @@ static inline struct view api_view(const struct api *a, struct cluster *cluster)
 unsigned api_timeout(const struct value *params);
 /* Get the code to answer with after relay_read() has given `code`. `message` gets an explanation,
  * or "". */
-enum { READ_FAILURE_BYTES = 768 };
+enum { READ_FAILURE_BYTES = 1280 };
 uint32_t api_read_failure(const struct api *a, uint32_t code, char *message, size_t size);
+/* Write to `message` which member refuses this node, and why: that may be why there is no quorum.
+ * Returns false, and writes nothing, if none does. */
+bool api_tell_refusal(const struct api *a, char *message, size_t size);
 
 /* peer.c: get why peer `c` is incompatible, or NULL. Such a peer may send only marks
  * (node/marks.h). */

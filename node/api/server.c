@@ -15,12 +15,34 @@
 #include "node/api/handlers.h"
 #include "node/api/private.h"
 #include "node/config.h"
+#include "node/peers.h"
+#include "node/replica.h"
 
 enum { SOCKET_MODE = 0666 }; /* Everybody may read; only some may change: has_full_access(). */
+
+bool api_tell_refusal(const struct api *a, char *message, size_t size)
+{
+    struct consensus_server server;
+
+    for (unsigned i = 0; a->consensus != NULL && consensus_server_at(a->consensus, i, &server);
+         i++) {
+        const char *refusal = peers_refusal(a->config.peers, server.id);
+
+        if (refusal == NULL)
+            continue;
+        /* cli/exit_status.c chooses its advice by the words "refuses this node". */
+        snprintf(message, size, "node %s refuses this node, saying \"%s\"",
+                 replica_label(a->config.replica, server.id).text, refusal);
+        return true;
+    }
+    return false;
+}
 
 uint32_t api_read_failure(const struct api *a, uint32_t code, char *message, size_t size)
 {
     message[0] = '\0';
+    if (code == ERROR_CLUSTER_NO_QUORUM)
+        (void)api_tell_refusal(a, message, size);
     if (code != ERROR_DISK_FULL)
         return code;
     snprintf(message, size,

@@ -241,6 +241,25 @@ void view_count_voters(const struct view *v, uint64_t down, unsigned *ret_all, u
     }
 }
 
+/* Write the members that answer this node, but refuse it, each with its reason. */
+static void view_refused_by(const struct view *v, struct sink *s)
+{
+    struct consensus_server server;
+    uint32_t count = 0;
+
+    for (unsigned i = 0; v->peers != NULL && consensus_server_at(v->consensus, i, &server); i++)
+        count += peers_refusal(v->peers, server.id) != NULL;
+    sink_kv_array(s, "refused_by", count);
+    for (unsigned i = 0; count > 0 && consensus_server_at(v->consensus, i, &server); i++) {
+        if (peers_refusal(v->peers, server.id) == NULL)
+            continue;
+        sink_map(s, 3);
+        sink_kv_uint(s, "id", server.id);
+        sink_kv_str(s, "node", replica_label(v->replica, server.id).text);
+        sink_kv_str(s, "text", peers_refusal(v->peers, server.id));
+    }
+}
+
 void view_status(const struct view *v, struct sink *s)
 {
     uint32_t leader = consensus_leader(v->consensus);
@@ -249,8 +268,9 @@ void view_status(const struct view *v, struct sink *s)
     bool lacking = space_is_lacking(v->cluster, v->consensus, text, sizeof text);
 
     view_count_voters(v, 0, &voters, &voters_up);
-    sink_map(s, 17);
+    sink_map(s, 18);
     view_level(v, s);
+    view_refused_by(v, s);
     view_copy(v, s);
     view_maintenance(v, s);
     sink_kv_uint(s, "voters", voters);

@@ -273,6 +273,36 @@ def test_a_cluster_takes_another_name():
         c.assert_equal_copies()
 
 
+def test_a_wrong_name_of_the_cluster_is_told_on_both_sides():
+    cause = "this is cluster local, and the caller's file says other: `[cluster] name` must be"
+
+    def told(node, *words):
+        def said():
+            done = c.cli(node, *words, check=False)
+            return done.stdout + done.stderr
+        return wait_for(lambda: cause in (text := said()) and text, describe=said)
+
+    with Cluster(3, profile="fast") as c:
+        c.script("stop", "n3")
+        edit(c, "n3", ("name = local", "name = other"))
+        c.script("start", "--no-wait", "n3")
+        wait_for(lambda: (d := c.cli("n3", "--json", "cluster", "status", "--stale", check=False))
+                 .returncode == 0 and len(json.loads(d.stdout).get("refused_by", ())) == 2)
+        for words in (["cluster", "status", "--stale"], ["cluster", "status", "--timeout", "2"],
+                      ["group", "create", "g"]):
+            text = told("n3", *words)
+            assert "refuses this node" in text and "restart holdfastd there" in text, text
+            assert "network" not in text, text
+        text = told("n1", "cluster", "status")
+        assert "node n3 has been Down" in text and "network" not in text, text
+
+        c.script("stop", "n3")
+        edit(c, "n3", ("name = other", "name = local"))
+        c.script("start", "n3")
+        for node in c.names:
+            assert "refuse" not in c.cli(node, "cluster", "status").stdout
+
+
 def test_nodes_agree_on_their_cluster_however_its_name_is_written():
     with Cluster(3, profile="fast") as c:
         for node, written in (("n1", '"local"'), ("n2", "local  # ours"), ("n3", "'local' ; ours")):
