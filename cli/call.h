@@ -168,6 +168,10 @@ struct change {
     const char *source; /* The node that a move without a target must leave, or NULL. */
 };
 
+/* A `find_done` for going offline: the group or resource is not "already offline" while its lost
+ * node may still run it. */
+const char *change_find_offline(struct cli *cli, const struct change *change, uint64_t index);
+
 /* Report that an operation of the group is under way, if that is why a call failed with
  * ERROR_INVALID_STATE (5023), and how to wait for its end or cancel it. cli_change() uses this for
  * calls that have no other `explain`. */

@@ -44,6 +44,19 @@ static int say(struct cli *cli, const struct change *change, const struct value 
     return CLI_DONE;
 }
 
+const char *change_find_offline(struct cli *cli, const struct change *change, uint64_t index)
+{
+    struct arena *a = &cli->arena;
+    const struct value *object =
+        cli_read_quietly(cli, arena_printf(a, "%s.get", change->kind), change->name);
+
+    (void)index;
+    return value_is_true(object, "may_still_run")
+               ? arena_printf(a, "wanted offline; it may still run on %s, which is down",
+                              text_field(a, object, "owner"))
+               : change->done;
+}
+
 /* Get the group that the command is about; NULL: none. */
 static const char *group_meant(struct cli *cli)
 {

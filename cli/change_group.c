@@ -104,6 +104,7 @@ int run_group_offline(struct cli *cli)
                                        .name = cli->operand,
                                        .doing = "going offline",
                                        .done = "already offline",
+                                       .find_done = change_find_offline,
                                        .want = "Offline"});
 }
 

@@ -97,9 +97,11 @@ int run_resource_offline(struct cli *cli)
     struct call call;
 
     call_init(&call, "resource.offline", true);
-    return finish_checked(
-        cli, &call, params_resource_offline(cli, &call),
-        &(struct change){.doing = "going offline", .done = "already offline", .want = "Offline"});
+    return finish_checked(cli, &call, params_resource_offline(cli, &call),
+                          &(struct change){.doing = "going offline",
+                                           .done = "already offline",
+                                           .find_done = change_find_offline,
+                                           .want = "Offline"});
 }
 
 int run_resource_rename(struct cli *cli)

@@ -34,6 +34,9 @@ const char *text_time(struct arena *a, uint64_t stamp_ms);
 const char *text_value(struct arena *a, const struct value *v);
 /* Get text_value() of the value that map `v` has under `key`. */
 const char *text_field(struct arena *a, const struct value *v, const char *key);
+/* Get the state that `v` has under `key`: "Online"; "Offline (unconfirmed)" for a group, resource
+ * or event if its lost node may still run it. */
+const char *text_state(struct arena *a, const struct value *v, const char *key);
 /* Get "1 group" or "3 groups" from the field `groups` of `v`. */
 const char *text_group_count(struct arena *a, const struct value *v);
 /* Returns whether `text`, from text_value() or text_field(), tells anything: not "-" or "". */

@@ -14,6 +14,7 @@ static const char *text_if_known(struct arena *a, const char *between, const cha
 const char *text_event(const struct cli *cli, struct arena *a, const struct value *event)
 {
     const char *from = text_field(a, event, "from"), *to = text_field(a, event, "to");
+    const char *shown = text_state(a, event, "to");
     const char *cause = text_field(a, event, "cause_text");
     const char *object =
         arena_printf(a, "%s %s", text_field(a, event, "object"), text_field(a, event, "name"));
@@ -27,7 +28,7 @@ const char *text_event(const struct cli *cli, struct arena *a, const struct valu
         node = text_field(a, event, "node");
     return arena_printf(
         a, "%s  %s%s%s%s%s", object, strcmp(from, to) != 0 ? arena_printf(a, "%s -> ", from) : "",
-        style_text(cli, a, style_of_state(to), to), text_if_known(a, " on ", node),
+        style_text(cli, a, style_of_state(shown), shown), text_if_known(a, " on ", node),
         text_if_known(a, "  ", cause), text_if_known(a, "  ", text_failure(a, event)));
 }
 

@@ -165,7 +165,7 @@ int run_group_show(struct cli *cli)
         return status;
     if (cli_has(cli, OPTION_JSON))
         return json_print_value(cli, group);
-    state = text_field(a, group, "state");
+    state = text_state(a, group, "state");
     fprintf(cli->io->out, "group %s: %s on %s%s\n", text_field(a, group, "name"),
             style_text(cli, a, style_of_state(state), state), text_field(a, group, "owner"),
             text_for(a, group));

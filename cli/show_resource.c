@@ -93,7 +93,7 @@ int run_resource_show(struct cli *cli)
         return status;
     if (cli_has(cli, OPTION_JSON))
         return json_print_value(cli, r);
-    state = text_field(a, r, "state");
+    state = text_state(a, r, "state");
     fprintf(cli->io->out, "resource %s: %s on %s%s\n", text_field(a, r, "name"),
             style_text(cli, a, style_of_state(state), state), text_field(a, r, "owner"),
             text_for(a, r));

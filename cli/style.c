@@ -14,7 +14,8 @@ enum style style_of_state(const char *state)
     if (len >= 7 && strcmp(state + len - 7, "Pending") == 0)
         return STYLE_BUSY;
     if (strcmp(state, "PartialOnline") == 0 || strcmp(state, "Paused") == 0 ||
-        strcmp(state, "Joining") == 0 || strcmp(state, "Initializing") == 0)
+        strcmp(state, "Joining") == 0 || strcmp(state, "Initializing") == 0 ||
+        strcmp(state, "Offline (unconfirmed)") == 0)
         return STYLE_BUSY;
     return STYLE_PLAIN;
 }

@@ -194,6 +194,13 @@ const char *text_field(struct arena *a, const struct value *v, const char *key)
     return text_value(a, value_get(v, key));
 }
 
+const char *text_state(struct arena *a, const struct value *v, const char *key)
+{
+    return value_is_true(v, "may_still_run") && value_is_str(value_get(v, key), "Offline")
+               ? "Offline (unconfirmed)"
+               : text_field(a, v, key);
+}
+
 bool text_is_known(const char *text)
 {
     return strcmp(text, "-") != 0 && text[0] != '\0';

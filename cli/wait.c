@@ -165,6 +165,8 @@ static bool has_ended(struct wait *w, struct arena *a, const struct value *objec
     uint64_t running = 0;
 
     value_get_uint(value_get_map(object, "operation"), "id", &running);
+    if (strcmp(w->change->want, "Offline") == 0 && value_is_true(object, "may_still_run"))
+        return false;
     if (!is_at_rest(a, object) || (running != 0 && running == w->operation))
         return false;
     return is_as_asked(w, a, object) ? is_proved(w, object) : !recovers(object);
@@ -190,7 +192,7 @@ static void live_show(struct wait *w, struct arena *a, const struct value *objec
     const struct value *resources = value_get_array(object, "resources");
     const char *line = arena_printf(a, "%c %s  %s  %s", spinner[w->turns % 4],
                                     text_clean(a, w->change->name, strlen(w->change->name)),
-                                    text_field(a, object, "state"), wait_elapsed(w, a));
+                                    text_state(a, object, "state"), wait_elapsed(w, a));
 
     if (!w->live)
         return;
@@ -296,7 +298,7 @@ static int end_badly(const struct wait *w, struct arena *a, const struct value *
 
 static int end_late(const struct wait *w, struct arena *a, const struct value *object)
 {
-    const char *state = text_field(a, object, "state");
+    const char *state = text_state(a, object, "state");
 
     cli_report(w->cli, w->about, ERROR_TIMEOUT,
                arena_printf(a, "%s%s after %s; operation %llu goes on",

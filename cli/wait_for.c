@@ -71,7 +71,7 @@ static bool is_reached(const struct goal *g, struct arena *a, const struct value
         if (!name_equal(text_field(a, &v->items[i], "state"), g->state))
             return false;
     return v->type == VALUE_ARRAY ||
-           (name_equal(text_field(a, v, "state"), g->state) && is_on(g, text_field(a, v, "owner")));
+           (name_equal(text_state(a, v, "state"), g->state) && is_on(g, text_field(a, v, "owner")));
 }
 
 /* Describe the present state: "Online on n2"; of a list, name the objects that do not have the
@@ -87,7 +87,7 @@ static const char *how_it_is(const struct goal *g, struct arena *a, const struct
     if (v->type != VALUE_ARRAY)
         return value_get(v, "owner") == NULL
                    ? text_field(a, v, "state")
-                   : arena_printf(a, "%s on %s", text_field(a, v, "state"),
+                   : arena_printf(a, "%s on %s", text_state(a, v, "state"),
                                   text_field(a, v, "owner"));
     for (uint32_t i = 0; i < v->len; i++) {
         const char *state = text_field(a, &v->items[i], "state");

@@ -234,7 +234,7 @@ static void find_votes(const struct finder *f, const struct value *status,
 
 static void find_group(const struct finder *f, const struct value *group)
 {
-    const char *name = text_field(f->a, group, "name"), *state = text_field(f->a, group, "state");
+    const char *name = text_field(f->a, group, "name"), *state = text_state(f->a, group, "state");
     const char *wait = text_field(f->a, value_get_map(group, "operation"), "wait_text");
     const char *why = arena_printf(f->a, "`holdfast why %s`", name);
     const char *failovers = text_failovers(f->a, group);
@@ -248,6 +248,13 @@ static void find_group(const struct finder *f, const struct value *group)
                          "before its TerminateBudget is over, %s",
                          name, text_field(f->a, group, "owner"),
                          text_in(f->a, clock_wall_ms(), ending_ms)),
+            why);
+    else if (value_is_true(group, "may_still_run"))
+        add(f, STYLE_BAD,
+            arena_printf(f->a,
+                         "group %s may still run on %s, which is down, and starts nowhere else "
+                         "before that node is known to be off",
+                         name, text_field(f->a, group, "owner")),
             why);
     if (strcmp(state, "Failed") == 0 || (wanted && strcmp(state, "Offline") == 0))
         add(f, STYLE_BAD,

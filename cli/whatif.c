@@ -104,8 +104,8 @@ static void show_outcome(const struct cli *cli, struct arena *a, const struct va
         table_add(&t, arena_printf(a, "%s on %s", text_field(a, g, "state_before"),
                                    text_field(a, g, "owner_before")));
         table_add_styled(
-            &t, arena_printf(a, "%s on %s", text_field(a, g, "state"), text_field(a, g, "owner")),
-            style_of_state(text_field(a, g, "state")));
+            &t, arena_printf(a, "%s on %s", text_state(a, g, "state"), text_field(a, g, "owner")),
+            style_of_state(text_state(a, g, "state")));
         table_add(&t, text_field(a, g, "wait"));
     }
     table_print(&t, cli);

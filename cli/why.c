@@ -127,7 +127,7 @@ static void tell_named(struct story *s, const char *name)
 
 static void tell_group(struct story *s)
 {
-    const char *state = text_field(s->a, s->group, "state"),
+    const char *state = text_state(s->a, s->group, "state"),
                *wanted = text_persistent(s->a, s->group);
     const char *resource = text_field(s->a, s->answer, "resource");
 

@@ -35,7 +35,7 @@ static bool has_pending(const struct value *r)
 
 static bool is_remarkable(const struct story *s, const struct value *r)
 {
-    return strcmp(text_field(s->a, r, "state"), wanted_state(s, r)) != 0 ||
+    return strcmp(text_state(s->a, r, "state"), wanted_state(s, r)) != 0 ||
            value_is_true(r, "locked") || value_is_true(r, "maintenance") ||
            text_is_known(text_field(s->a, r, "refused")) ||
            value_has_str(value_get_array(r, "status"), "embedded-failure") || has_pending(r);
@@ -109,7 +109,7 @@ static void tell_needs(const struct story *s, const struct value *r)
 /* "db: Failed for 12 s, wanted Online: disk is gone (1117 ERROR_IO_DEVICE)" */
 static void tell_resource_state(const struct story *s, const struct value *r)
 {
-    const char *state = text_field(s->a, r, "state"), *wanted = wanted_state(s, r);
+    const char *state = text_state(s->a, r, "state"), *wanted = wanted_state(s, r);
     const char *failure = text_failure(s->a, r);
 
     fprintf(s->out, "  %s: ", text_field(s->a, r, "name"));
@@ -172,6 +172,9 @@ static void tell_ending(const struct story *s, const struct value *r)
     if (until_ms != 0)
         fprintf(s->out, "    It may still run on %s: its TerminateBudget is over %s.\n",
                 text_field(s->a, s->group, "owner"), text_in(s->a, s->now_ms, until_ms));
+    else if (value_is_true(r, "may_still_run"))
+        fprintf(s->out, "    It may still run on %s, which is not known to be off.\n",
+                text_field(s->a, s->group, "owner"));
 }
 
 void why_tell_resource(struct story *s, const struct value *r)

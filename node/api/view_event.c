@@ -1,7 +1,7 @@
 /* Events, as the API shows them. */
 #include "node/api/views_private.h"
 
-enum { EVENT_PAIRS = 13 };
+enum { EVENT_PAIRS = 14 };
 
 static const char *event_cause_text(const struct view *v, const struct event *e,
                                     const char *entered, struct phrase *ret)
@@ -17,6 +17,22 @@ static const char *event_cause_text(const struct view *v, const struct event *e,
                ? view_nowhere_text(e->candidates, e->candidate_count, view_node_name(v, e->node),
                                    ret)
                : view_cause_text(&said, ret);
+}
+
+/* Return whether `e` shows a group or resource as Offline that may still run at present. */
+static bool is_unconfirmed(const struct view *v, const struct event *e)
+{
+    if (e->object == OBJECT_RESOURCE && e->to == RESOURCE_OFFLINE) {
+        const struct resource *r = cluster_resource(v->cluster, e->id);
+
+        return r != NULL && e->index >= r->why.index && view_resource_may_still_run(v, r);
+    }
+    if (e->object == OBJECT_GROUP && e->to == GROUP_OFFLINE) {
+        const struct group *g = cluster_group(v->cluster, e->id);
+
+        return g != NULL && e->index >= g->why.index && view_group_may_still_run(v, g);
+    }
+    return false;
 }
 
 static void write_event(const struct view *v, const struct event *e, struct sink *s)
@@ -37,6 +53,7 @@ static void write_event(const struct view *v, const struct event *e, struct sink
     sink_kv_str(s, "cause_text", event_cause_text(v, e, entered, &phrase));
     sink_kv_uint(s, "code", e->code);
     sink_kv_str(s, "text", e->text);
+    sink_kv_bool(s, "may_still_run", is_unconfirmed(v, e));
 }
 
 void view_event(const struct view *v, const struct event *e, bool candidates, struct sink *s)

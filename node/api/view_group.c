@@ -108,6 +108,14 @@ static uint64_t ending_at_ms(const struct group *g)
     return g->ending_ms == 0 ? 0 : g->ending_since_ms + g->ending_ms;
 }
 
+bool view_group_may_still_run(const struct view *v, const struct group *g)
+{
+    for (unsigned i = 0; i < g->resource_count; i++)
+        if (view_resource_may_still_run(v, g->resources[i]))
+            return true;
+    return false;
+}
+
 /* Write the failovers of `g` if they are used up: if restarts do not help after the next failure,
  * `g` stays Failed. Write nil if some are left. */
 static void view_failovers_used_up(const struct view *v, const struct group *g, struct sink *s)
@@ -161,7 +169,7 @@ static void view_whole(const struct view *v, const struct group *g, struct sink 
 
 void view_group(const struct view *v, const struct group *g, bool whole, struct sink *s)
 {
-    sink_map(s, 17 + (whole ? WHOLE_PAIRS : 0));
+    sink_map(s, 18 + (whole ? WHOLE_PAIRS : 0));
     sink_kv_uint(s, "id", g->id);
     sink_kv_str(s, "name", g->name);
     sink_kv_str(s, "state", group_state_name(g->state));
@@ -176,6 +184,7 @@ void view_group(const struct view *v, const struct group *g, bool whole, struct 
     sink_kv_uint(s, "Priority", g->priority);
     sink_kv_uint(s, "status_code", group_status(g));
     sink_kv_uint(s, "ending_at_ms", ending_at_ms(g));
+    sink_kv_bool(s, "may_still_run", view_group_may_still_run(v, g));
     view_failovers_used_up(v, g, s);
     view_node_names(v, "preferred", g->preferred, g->preferred_count, s);
     view_operation_of(v, g, "operation", &g->operation, s);

@@ -47,6 +47,8 @@ void view_groups(const struct view *v, struct sink *s);
 void view_group(const struct view *v, const struct group *g, bool whole, struct sink *s);
 void view_group_brief(const struct view *v, const struct group *g, enum view_detail detail,
                       struct sink *s);
+/* Return whether a resource of `g` was lost with its node and is not known to have ended. */
+bool view_group_may_still_run(const struct view *v, const struct group *g);
 /* The operation of a group that has one; the operations of all groups. */
 void view_operation(const struct view *v, const struct group *g, const struct operation *op,
                     struct sink *s);

@@ -158,12 +158,13 @@ static void write_group(const struct whatif *w, const struct before *b, struct s
     const struct node *was = cluster_node(c, b->owner);
     const struct node *is = g != NULL ? cluster_node(c, g->owner) : NULL;
 
-    sink_map(s, 8);
+    sink_map(s, 9);
     sink_kv_str(s, "name", g != NULL ? g->name : NULL);
     sink_kv_str(s, "owner_before", was != NULL ? was->name : NULL);
     sink_kv_str(s, "state_before", group_state_name(b->state));
     sink_kv_str(s, "owner", is != NULL ? is->name : NULL);
     sink_kv_str(s, "state", g != NULL ? group_state_name(g->state) : NULL);
+    sink_kv_bool(s, "may_still_run", g != NULL && view_group_may_still_run(&w->view, g));
     sink_kv_str(s, "persistent", g == NULL ? NULL : g->persistent_online ? "Online" : "Offline");
     sink_kv_str(s, "cause", g != NULL ? cause_name(g->why.cause) : NULL);
     sink_kv_str(s, "wait", g != NULL && g->operation.queued ? cause_name(g->operation.wait) : NULL);

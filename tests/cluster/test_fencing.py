@@ -129,6 +129,50 @@ def test_required_fencing_that_fails_waits_for_a_human():
         assert "fencing-confirmed" in causes(client, owner)
 
 
+def test_a_group_that_waits_for_fencing_is_not_told_as_stopped():
+    with Cluster(3) as c:
+        owner, here = a_follower(c), c.leader()
+        client = Client(c, first=here)
+        assert client.change("node.set", name=owner, properties={"FencingRequired": 1}) == 0
+        assert client.change("group.create", name="idle", preferred=[owner]) == 0
+        assert client.change("resource.create", name="never", group="idle", type="dummy") == 0
+        make_service(c, client, owner)
+        end = c.cli(here, "what-if", "node-down", owner).stdout.partition("in the end")[2]
+        assert f"Offline (unconfirmed) on {owner}" in end, end
+        c.script("kill", owner)
+        wait_for(lambda: fencing_of(client, owner) == "failed")
+        assert client.group("g")["may_still_run"] and not client.group("idle")["may_still_run"]
+        for words in ("group list", "group show g", "resource list", "resource show r",
+                      "cluster status", "why g"):
+            assert "Offline (unconfirmed)" in c.cli(here, *words.split()).stdout, words
+        assert f"group g may still run on {owner}" in c.cli(here, "cluster", "status").stdout
+        events = c.cli(here, "events").stdout
+        for what in ("group g", "resource r"):
+            assert f"{what}  Online -> Offline (unconfirmed) on {owner}" in events, events
+        assert f"may still run on {owner}" in c.cli(here, "group", "offline", "g").stdout
+        for words in ("wait group g offline", "group offline g --wait"):
+            assert c.cli(here, *words.split(), "--timeout", "1", check=False).returncode == 4
+
+        c.cli(here, "fence", "confirm", owner)
+        c.cli(here, "wait", "group", "g", "offline")
+        for words in ("group list", "why g", "events"):
+            assert "unconfirmed" not in c.cli(here, *words.split()).stdout, words
+
+
+def test_events_do_not_tell_as_stopped_what_is_within_its_budget():
+    with Cluster(3) as c:
+        owner, here = a_follower(c), c.leader()
+        c.cli(here, "group", "create", "g")
+        c.cli(here, "resource", "create", "g/slow", "--type", "dummy", "TerminateBudget=10min")
+        c.cli(here, "resource", "create", "g/quick", "--type", "dummy")
+        c.cli(here, "group", "online", "g", "--node", owner, "--wait")
+        c.script("kill", owner)
+        c.cli(here, "wait", "node", owner, "down")
+        events = c.cli(here, "events").stdout
+        assert f"resource slow  Online -> Offline (unconfirmed) on {owner}" in events, events
+        assert f"resource quick  Online -> Offline on {owner}" in events, events
+
+
 def test_the_only_voter_of_two_is_fenced_by_the_other():
     """It cannot do it itself, so it first gives its vote away."""
     with Cluster(2) as cluster:
