@@ -607,13 +607,20 @@ def test_a_tester_is_warned_before_and_after_a_quarantine(capsys):
 def test_status_and_heal_tell_of_a_node_that_is_no_member(cluster, capsys, monkeypatch):
     there = ("--dir", cluster.dir)
     cluster.partition(["n1"])
-    wait_for(lambda: "no member  n1 " in run(capsys, *there, "status")[1])
+    wait_for(lambda: "no member  n1       a partition cuts it off"
+             in run(capsys, *there, "status")[1])
     monkeypatch.setattr("faults.backend.MEMBER_SECONDS", 0)
     monkeypatch.setattr(type(cluster), "no_member",
                         lambda _, node: "it says so" if node == "n2" else None)
     status, _, err = run(capsys, *there, "heal")
     assert status == 1 and "n2 runs, but is no member: it says so" in err
     monkeypatch.undo()
+
+
+def test_a_daemon_that_does_not_answer_is_told_without_an_errno(cluster, tmp_path, monkeypatch):
+    with monkeypatch.context() as patch:
+        patch.setattr(type(cluster), "socket", lambda *_: tmp_path / "none.sock")
+        assert cluster.no_member("n1") == "its daemon does not answer (No such file or directory)"
 
 
 def test_a_probe_that_hangs_has_failed(cluster, monkeypatch):

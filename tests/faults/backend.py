@@ -377,8 +377,10 @@ class Backend(abc.ABC):
         """Why a node is none by its own word; None if it is a member. Waits that long for that."""
         try:
             found = ask(self.socket(node), "node.get", seconds, name=node, timeout_ms=seconds * 500)
-        except (Broken, Refused) as e:
-            return f"it does not answer ({e})"
+        except Broken as e:
+            return f"its daemon does not answer ({e})"
+        except Refused as e:
+            return f"it says: {e.message}"
         return "it is Down by its own word" if found["state"] == "Down" else None
 
     def tidy(self):

@@ -65,12 +65,13 @@ import sys
 
 from . import adopt, claim, compose, engine, make, notes, open_cluster, places, told
 from .backend import CORRUPTIBLE, DISK_MODES, KINDS
-from .errors import FaultError, Gone, Wrong
+from .errors import FaultError, Gone, Wrong, in_words
 from .processes import FREEZABLE, PARTS
 from .state import State
 
 
 STATUS_SECONDS = 3
+CUT_OFF = "a partition cuts it off from a majority; `heal network` ends that"
 
 
 class Usage(Exception):
@@ -302,7 +303,9 @@ def do_status(c, words, _):
     up = [n for n in c.names if ("down", n) not in {f[:2] for f in found}]
     with concurrent.futures.ThreadPoolExecutor(len(c.names)) as pool:
         said = pool.map(lambda n: c.no_member(n, STATUS_SECONDS), up)
-        found += [("no member", n, why) for n, why in zip(up, said) if why]
+        cut_off = c.cut_off()
+        found += [("no member", n, CUT_OFF if n in cut_off else why)
+                  for n, why in zip(up, said) if why]
     for kind, node, text in found:
         print(f"{kind:<10} {node:<8} {text}".rstrip())
     for node in c.quarantined():
@@ -354,7 +357,7 @@ def do_random(c, words, options):
                   flush=True)
             result = own.run(c, wish, lambda line: print(line, file=sys.stderr, flush=True))
     except (FaultError, OSError, KeyboardInterrupt) as e:
-        result = own.unjudged(wish, str(e) or own.INTERRUPTED)
+        result = own.unjudged(wish, in_words(e) or own.INTERRUPTED)
         raise
     finally:
         for file, form in files if result else ():
@@ -591,7 +594,7 @@ def main(argv=None):
         print(f"{places.TOOL}: {e}; {places.TOOL} --help shows all", file=sys.stderr)
         return 2
     except (FaultError, OSError) as e:
-        print(f"{places.TOOL}: {e}", file=sys.stderr)
+        print(f"{places.TOOL}: {in_words(e)}", file=sys.stderr)
         return 2 if isinstance(e, Wrong) else 1
     except KeyboardInterrupt:
         print(f"{places.TOOL}: interrupted; {places.TOOL} status tells whether anything is broken",

@@ -5,7 +5,7 @@ import pathlib
 import struct
 
 from . import places
-from .errors import FaultError
+from .errors import FaultError, in_words
 
 MAGIC = 0x31544C4641464648
 LAYOUT = struct.Struct("<QQQq")  # As struct control of shim.c.
@@ -28,7 +28,7 @@ class Control:
                 struct.pack_into(code, m, 8 * index, value)
         except (OSError, ValueError) as e:
             raise FaultError(f"cannot write {self.path}, by which faults of disk and clock are "
-                             f"made ({e}); was the node started by {places.TOOL}?") from e
+                             f"made ({in_words(e)}); was the node started by {places.TOOL}?") from e
 
     def disk(self, mode, ms=0):
         self.store(2, "<Q", ms)

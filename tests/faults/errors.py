@@ -3,6 +3,13 @@
 import pathlib
 
 
+def in_words(error: BaseException) -> str:
+    """The text of an error, for people: of an OSError without its "[Errno 111]"."""
+    if not isinstance(error, OSError) or not error.strerror:
+        return str(error)
+    return f"{error.filename}: {error.strerror}" if error.filename else error.strerror
+
+
 class FaultError(Exception):
     """Not done: says what, why, and what to do about it."""
 

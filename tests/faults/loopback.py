@@ -19,7 +19,7 @@ import sys
 import time
 
 from . import places, relay
-from .errors import FaultError
+from .errors import FaultError, in_words
 from .local import PORT, Local
 from .processes import is_alive, read, send
 
@@ -102,7 +102,7 @@ class Loopback(Local):
         try:
             relay.command(self.relay_socket, message)
         except OSError as e:
-            raise FaultError(f"the relay between the nodes does not do it ({e}); see "
+            raise FaultError(f"the relay between the nodes does not do it ({in_words(e)}); see "
                              f"{self.dir}/relay.log, and start it again: {places.TOOL} --dir "
                              f"{self.dir} start") from e
 

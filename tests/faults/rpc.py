@@ -6,7 +6,7 @@ import random
 import socket
 import time
 
-from .errors import Impossible
+from .errors import Impossible, in_words
 
 try:
     import msgpack
@@ -20,6 +20,7 @@ class Refused(Exception):
     def __init__(self, code, message):
         super().__init__(f"{code}: {message}")
         self.code = code
+        self.message = message
 
 
 class Broken(Exception):
@@ -40,7 +41,7 @@ class Rpc:
             self.socket.connect(where if isinstance(where, tuple) else str(where))
         except OSError as e:
             self.socket.close()
-            raise Broken(str(e)) from e
+            raise Broken(in_words(e)) from e
         self.unpacker = msgpack.Unpacker(raw=False, strict_map_key=False)
         self.ids = itertools.count(1)
         self.notifications = []
@@ -55,7 +56,7 @@ class Rpc:
             try:
                 data = self.socket.recv(65536)
             except (OSError, TimeoutError) as e:
-                raise Broken(str(e)) from e
+                raise Broken(in_words(e)) from e
             if not data:
                 raise Broken("closed")
             self.unpacker.feed(data)
@@ -71,7 +72,7 @@ class Rpc:
         try:
             self.socket.sendall(msgpack.packb([0, number, method, params]))
         except OSError as e:
-            raise Broken(str(e)) from e
+            raise Broken(in_words(e)) from e
         return number
 
     def answer(self, number):

@@ -14,7 +14,7 @@ import shutil
 import threading
 
 from . import claim, places
-from .errors import FaultError
+from .errors import FaultError, in_words
 
 NONE = {
     "partitions": [],  # [from, to]: nothing of `from` reaches `to`.
@@ -56,7 +56,7 @@ class State:
                              f"(no faults.json); name one in containers: {places.TOOL} --project "
                              f"NAME, or make one: {places.TOOL} up --dir DIR") from e
         except ValueError as e:
-            raise FaultError(f"{self.path} is not readable ({e}); restore it, or end the "
+            raise FaultError(f"{self.path} is not readable ({in_words(e)}); restore it, or end the "
                              f"cluster's processes by hand") from e
         return {**copy.deepcopy(NONE), **values}
 
