@@ -1,6 +1,10 @@
 /* `wait`: until a group, a resource or nodes have the state that is asked for, or nothing is under
  * way. Scripts that break a cluster use it to find out when all is well again. So the wait goes on
- * while no node can be reached, or none has a quorum. */
+ * while no node can be reached, or none has a quorum.
+ *
+ * A dead node is Up, and its groups are Online, until its lease is over; after a power cut of all
+ * nodes, until a lease after they have a leader again. So if such a state is there from the start,
+ * the wait ends only when the node has renewed its lease since. */
 #include <string.h>
 #include <time.h>
 
@@ -154,6 +158,83 @@ static int look(struct cli *cli, struct goal *g, bool quiet, struct arena *a,
     return status;
 }
 
+/* ----------------------------------------------------------- signs of life */
+
+struct proof {
+    const struct value *first; /* node.list when the goal was first seen; NULL: not read yet. */
+    bool given;                /* The nodes concerned are alive. */
+    const char *silent;        /* The name of one that is not known to be; NULL: none. */
+};
+
+/* Returns whether the goal is a state that only a living node has. */
+static bool needs_life(const struct goal *g)
+{
+    return g->state != NULL &&
+           (strcmp(g->state, "Online") == 0 || strcmp(g->state, "PartialOnline") == 0 ||
+            strcmp(g->state, "Up") == 0 || strcmp(g->state, "Paused") == 0);
+}
+
+/* Returns whether `node` has the same lease as in the list `first`. Nodes of older versions do not
+ * tell: then false. */
+static bool has_same_lease(const struct value *node, const struct value *first)
+{
+    for (uint32_t i = 0; value_get(node, "renewal") != NULL && i < first->len; i++) {
+        const struct value *then = &first->items[i];
+
+        if (value_number(then, "id") == value_number(node, "id"))
+            return value_number(then, "incarnation") == value_number(node, "incarnation") &&
+                   value_number(then, "renewal") == value_number(node, "renewal");
+    }
+    return false;
+}
+
+/* Look for a renewal of the leases that `v` rests on: that of its owner, its own, or those of all
+ * nodes if `v` is their list. */
+static void prove(struct cli *cli, struct proof *p, struct arena *a, const struct value *v)
+{
+    const char *name = text_field(a, v, value_get(v, "owner") != NULL ? "owner" : "name");
+    const struct value *nodes;
+    struct call call;
+
+    call_init(&call, "node.list", false);
+    cli->quiet = true;
+    int status = cli_call(cli, &call, NULL, p->first == NULL ? &cli->arena : a, &nodes);
+    cli->quiet = false;
+    if (status != CLI_DONE)
+        return;
+    if (p->first == NULL)
+        p->first = nodes;
+    p->silent = NULL;
+    for (uint32_t i = 0; nodes->type == VALUE_ARRAY && i < nodes->len; i++) {
+        const char *one = text_field(a, &nodes->items[i], "name");
+
+        if ((v->type == VALUE_ARRAY || name_equal(one, name)) &&
+            has_same_lease(&nodes->items[i], p->first))
+            p->silent = arena_strndup(&cli->arena, one, strlen(one));
+    }
+    p->given = p->silent == NULL;
+}
+
+/* Returns whether to believe `v`, which has the wanted state. After a renewal this is true only for
+ * the next look: a node that has come up anew has lost what it ran. A short --timeout is no
+ * failure: then `v` is taken with a warning. */
+static bool is_believed(struct cli *cli, const struct goal *g, struct proof *p, struct arena *a,
+                        const struct value *v)
+{
+    if (p->given || !needs_life(g))
+        return true;
+    prove(cli, p, a, v);
+    if (cli->deadline_ms == 0 || clock_boot_ms() + UINT64_C(2) * POLL_MS < cli->deadline_ms)
+        return false;
+    if (p->silent != NULL && !cli_has(cli, OPTION_JSON))
+        fprintf(cli->io->err,
+                "! node %s has not renewed its lease during this wait: it may be dead\n",
+                p->silent);
+    return true;
+}
+
+/* ---------------------------------------------------------------- waiting */
+
 static bool is_over(const struct cli *cli)
 {
     return cli->deadline_ms != 0 && clock_boot_ms() >= cli->deadline_ms;
@@ -175,13 +256,19 @@ static int wait_for(struct cli *cli, struct goal *g)
     const struct timespec pause = {.tv_nsec = POLL_MS * 1000000L};
     uint64_t begun_ms = clock_boot_ms();
     const char *last = "not known";
+    struct proof proof = {0};
 
     for (;;) {
         const struct value *v = NULL;
         struct arena a = {0};
         int status = look(cli, g, true, &a, &v);
+        bool reached = status == CLI_DONE && is_reached(g, &a, v);
 
-        if (status == CLI_DONE && is_reached(g, &a, v)) {
+        /* An object that gets its state during the wait needs no proof: its node has reported
+         * that state. */
+        if (!reached)
+            proof = (struct proof){.given = status == CLI_DONE && v->type != VALUE_ARRAY};
+        if (reached && is_believed(cli, g, &proof, &a, v)) {
             status = tell_reached(cli, g, &a, v, begun_ms);
             arena_release(&a);
             return status;

@@ -152,7 +152,7 @@ void view_node(const struct view *v, const struct node *n, struct sink *s)
         isolated += waits;
         in_turn += owned && g->rescue_at_ms != 0 && !waits;
     }
-    sink_map(s, 31 + POLICY_PAIRS);
+    sink_map(s, 32 + POLICY_PAIRS);
     sink_kv_uint(s, "id", n->id);
     sink_kv_str(s, "name", n->name);
     sink_kv_str(s, "address", n->address);
@@ -161,6 +161,7 @@ void view_node(const struct view *v, const struct node *n, struct sink *s)
     sink_kv_str(s, "state", node_state_name(n->state));
     sink_kv_uint(s, "state_code", n->state);
     sink_kv_uint(s, "incarnation", n->incarnation);
+    sink_kv_uint(s, "renewal", n->renewed_seq);
     sink_kv_bool(s, "leader", v->consensus != NULL && consensus_leader(v->consensus) == n->id);
     sink_kv_str(s, "role", role_name(v, n));
     sink_kv_bool(s, "leaving", n->leaving);

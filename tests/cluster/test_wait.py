@@ -143,3 +143,15 @@ def test_a_move_to_the_owner_is_not_told_as_a_move():
         c.cli("n1", "group", "create", "g", "--preferred", "n1")
         for to, words in (("n1", "already on n1"), ("n2", "moved to n2"), ("n2", "already on n2")):
             assert c.cli("n1", "group", "move", "g", "--to", to).stdout == f"group g: {words}\n"
+
+
+def test_a_dead_owner_is_not_taken_for_online_after_a_power_cut():
+    with Cluster(count=3) as c:
+        make(c, "web", "exec sleep 1000", "ReadyCommand=true")
+        c.cli("n1", "cluster", "set", "ClusterGroupWaitDelay=0")
+        c.cli("n1", "group", "online", "web", "--node", "n3", "--wait")
+        assert c.json("n1", "wait", "group", "web")["owner"] == "n3"
+        c.script("kill")
+        for node in ("n1", "n2"):
+            c.script("start", node, "--no-wait")
+        assert c.json("n1", "wait", "group", "web")["owner"] != "n3"
