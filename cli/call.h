@@ -10,8 +10,6 @@
 enum { CALL_TIMEOUT_MS = 30000 }; /* Without --timeout. */
 /* As `limit` of events.list, it gets all events: the cluster keeps fewer. */
 enum { EVENTS_LIMIT_MAX = 1000 };
-/* Configuration of this machine's own node. */
-#define CONFIG_DEFAULT "/etc/holdfast/holdfast.conf"
 
 /* ------------------------------------------------------------- parameters */
 
@@ -120,6 +118,11 @@ int cli_add_properties(struct cli *cli, struct call *call);
  * cli_add_properties(). */
 int cli_add_instructions(struct cli *cli, struct call *call, uint32_t flags);
 
+/* Parse the duration of an option: a number of seconds, or a number with a unit of base/measure.h
+ * (500ms, 2min). Fractions are allowed. Returns false if `text` is no duration, or is not within
+ * `least_ms` and `most_ms`. */
+bool duration_parse(const char *text, uint64_t least_ms, uint64_t most_ms, uint64_t *ret_ms);
+
 /* A moment in the past: 1532 is an index; 2026-01-31T15:04:05.123, 15:04 (today) and -10m are
  * times. */
 struct moment {
@@ -155,12 +158,19 @@ struct change {
     const char *name;
     const char *doing; /* Said if the operation has begun: "going offline". */
     const char *done;  /* Said if nothing is left to do: "already offline". */
+    /* Get words instead of `done`, if the answer to the command at `index` leaves open what has
+     * happened. May be NULL. */
+    const char *(*find_done)(struct cli *cli, const struct change *change, uint64_t index);
     /* For --wait; `want` NULL: there is nothing to wait for. */
     const char *want;   /* The state to wait for; "": any but Failed. */
     const char *owner;  /* The owner to wait for, or NULL. */
     bool quiet;         /* Do not report success: the caller goes on. */
     const char *source; /* The node that a move without a target must leave, or NULL. */
 };
+
+/* A `find_done` for going offline: the group or resource is not "already offline" while its lost
+ * node may still run it. */
+const char *change_find_offline(struct cli *cli, const struct change *change, uint64_t index);
 
 /* Report that an operation of the group is under way, if that is why a call failed with
  * ERROR_INVALID_STATE (5023), and how to wait for its end or cancel it. cli_change() uses this for

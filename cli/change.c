@@ -24,6 +24,9 @@ static int say(struct cli *cli, const struct change *change, const struct value 
 {
     struct arena *a = &cli->arena;
     const char *detail = text_field(a, answer, "detail");
+    const char *done = code == 0 && change->find_done != NULL
+                           ? change->find_done(cli, change, value_number(answer, "index"))
+                           : change->done;
     FILE *out = cli->io->out;
 
     fprintf(out, "%s %s: ", change->kind, text_clean(a, change->name, strlen(change->name)));
@@ -32,13 +35,26 @@ static int say(struct cli *cli, const struct change *change, const struct value 
     else if (code == ERROR_CLUSTER_GROUP_QUEUED)
         fprintf(out, "queued (operation %s)", text_field(a, answer, "index"));
     else
-        fputs(text_clean(a, change->done, strlen(change->done)), out);
+        fputs(text_clean(a, done, strlen(done)), out);
     if (code == ERROR_RESOURCE_PROPERTIES_STORED)
         fputs(", in force when it is next brought online", out);
     if (strcmp(detail, "-") != 0)
         fprintf(out, ": %s", detail);
     fputc('\n', out);
     return CLI_DONE;
+}
+
+const char *change_find_offline(struct cli *cli, const struct change *change, uint64_t index)
+{
+    struct arena *a = &cli->arena;
+    const struct value *object =
+        cli_read_quietly(cli, arena_printf(a, "%s.get", change->kind), change->name);
+
+    (void)index;
+    return value_is_true(object, "may_still_run")
+               ? arena_printf(a, "wanted offline; it may still run on %s, which is down",
+                              text_field(a, object, "owner"))
+               : change->done;
 }
 
 /* Get the group that the command is about; NULL: none. */

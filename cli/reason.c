@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "base/clock.h"
+#include "base/text.h"
 #include "cli/output.h"
 
 /* Get `between` and then `text`; "" if `text` is empty or "-". */
@@ -13,6 +14,7 @@ static const char *text_if_known(struct arena *a, const char *between, const cha
 const char *text_event(const struct cli *cli, struct arena *a, const struct value *event)
 {
     const char *from = text_field(a, event, "from"), *to = text_field(a, event, "to");
+    const char *shown = text_state(a, event, "to");
     const char *cause = text_field(a, event, "cause_text");
     const char *object =
         arena_printf(a, "%s %s", text_field(a, event, "object"), text_field(a, event, "name"));
@@ -26,7 +28,7 @@ const char *text_event(const struct cli *cli, struct arena *a, const struct valu
         node = text_field(a, event, "node");
     return arena_printf(
         a, "%s  %s%s%s%s%s", object, strcmp(from, to) != 0 ? arena_printf(a, "%s -> ", from) : "",
-        style_text(cli, a, style_of_state(to), to), text_if_known(a, " on ", node),
+        style_text(cli, a, style_of_state(shown), shown), text_if_known(a, " on ", node),
         text_if_known(a, "  ", cause), text_if_known(a, "  ", text_failure(a, event)));
 }
 
@@ -61,7 +63,7 @@ const char *text_departures(struct arena *a, const struct value *node)
     return arena_printf(a,
                         "was lost without notice %u time%s within an hour: %s it is in quarantine, "
                         "and takes no groups for a while",
-                        count, count == 1 ? "" : "s",
+                        count, plural_s(count),
                         left == 0 ? "when it comes up again" : "after the next time");
 }
 
@@ -102,8 +104,7 @@ const char *text_failovers(struct arena *a, const struct value *group)
     return arena_printf(a,
                         "%u failover%s since %s, as many as FailoverThreshold allows: if it fails "
                         "again before %s and restarts do not help, it stays Failed",
-                        count, count == 1 ? "" : "s", text_time(a, since_ms),
-                        text_time(a, until_ms));
+                        count, plural_s(count), text_time(a, since_ms), text_time(a, until_ms));
 }
 
 /* ----------------------------------------------------------------- candidates */

@@ -1,5 +1,4 @@
 /* `what-if`: rehearses calls on a copy of the state. */
-#include <math.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -105,8 +104,8 @@ static void show_outcome(const struct cli *cli, struct arena *a, const struct va
         table_add(&t, arena_printf(a, "%s on %s", text_field(a, g, "state_before"),
                                    text_field(a, g, "owner_before")));
         table_add_styled(
-            &t, arena_printf(a, "%s on %s", text_field(a, g, "state"), text_field(a, g, "owner")),
-            style_of_state(text_field(a, g, "state")));
+            &t, arena_printf(a, "%s on %s", text_state(a, g, "state"), text_field(a, g, "owner")),
+            style_of_state(text_state(a, g, "state")));
         table_add(&t, text_field(a, g, "wait"));
     }
     table_print(&t, cli);
@@ -147,7 +146,8 @@ static void show_end(const struct cli *cli, struct arena *a, const struct value 
 
     value_get_uint(answer, "dropped", &dropped);
     if (dropped > 0)
-        fprintf(out, "%llu more changes are left out\n", (unsigned long long)dropped);
+        fprintf(out, "%llu more %s left out\n", (unsigned long long)dropped,
+                dropped == 1 ? "change is" : "changes are");
     if (value_is_str(value_get(answer, "end"), "limit"))
         fputs("more would follow: the simulation reached its limit of commands\n", out);
     else if (value_get_uint(answer, "next_ms", &next_ms))
@@ -166,12 +166,12 @@ static int rehearse(struct cli *cli, struct steps *steps, int status)
     bytes_append(&call.pairs, steps->encoded.data, steps->encoded.len);
     bytes_release(&steps->encoded);
     if (status == CLI_DONE && horizon != NULL) {
-        char *end;
-        double seconds = strtod(horizon, &end);
-        if (end == horizon || *end != '\0' || !(seconds >= 0) || !(seconds <= 366 * 86400.0))
-            status = cli_usage(cli, "--horizon %s: not a number of seconds", horizon);
+        uint64_t ms;
+        if (duration_parse(horizon, 0, UINT64_C(366) * 86400 * 1000, &ms))
+            call_uint(&call, "horizon_ms", ms);
         else
-            call_uint(&call, "horizon_ms", (uint64_t)llround(seconds * 1000));
+            status = cli_usage(
+                cli, "--horizon %s: not a time up to 366d, such as 600 (seconds) or 2h", horizon);
     }
     if (cli_has(cli, OPTION_STALE))
         call_true(&call, "stale");

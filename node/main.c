@@ -8,8 +8,10 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/config_text.h"
 #include "base/error.h"
 #include "base/log.h"
+#include "base/text.h"
 #include "base/version.h"
 #include "node/daemon.h"
 #include "node/daemon_supervisor.h"
@@ -17,11 +19,12 @@
 #include "node/notify.h"
 
 static const char usage[] =
-    "usage: holdfastd --config FILE [--check | --print] [--foreground]\n"
+    "usage: holdfastd [--config FILE] [--check | --print] [--foreground]\n"
     "\n"
     "The daemon of a Holdfast cluster: one runs on every node.\n"
     "\n"
-    "  --config FILE   what this node is; see docs/configuration.md\n"
+    "  --config FILE   what this node is; see docs/configuration.md. Without it,\n"
+    "                  --check and --print read " CONFIG_DEFAULT "\n"
     "  --check         only check the file: every error is printed with its line\n"
     "  --print         check it, and print what programs want to know of it\n"
     "  --foreground    keep no parent that starts the daemon again when it dies\n"
@@ -147,8 +150,17 @@ int main(int argc, char **argv)
             return 2;
         }
     }
-    if (path == NULL || optind != argc) {
-        fputs("holdfastd: --config FILE is needed; try holdfastd --help\n", stderr);
+    if (optind != argc) {
+        fprintf(stderr, "holdfastd: `%s` is too much; a file is named by --config FILE\n",
+                argv[optind]);
+        return 2;
+    }
+    /* A bare `holdfastd` starts no node: somebody who only tries the command must not get a
+     * daemon that runs outside its systemd unit. */
+    if (path == NULL && (check || print))
+        path = CONFIG_DEFAULT;
+    if (path == NULL) {
+        fputs("holdfastd: --config FILE is needed to run a node; try holdfastd --help\n", stderr);
         return 2;
     }
     if (config_load(path, stderr, &config) != 0)
@@ -159,8 +171,8 @@ int main(int argc, char **argv)
         return 0;
     }
     if (check) {
-        printf("%s: good: node %s of cluster %s, %u peers\n", path, config.node, config.cluster,
-               config.peer_count);
+        printf("%s: good: node %s of cluster %s, %u peer%s\n", path, config.node, config.cluster,
+               config.peer_count, plural_s(config.peer_count));
         if (config.profile_unused)
             printf("%s: profile = %s has no effect: [timing] sets all of its numbers\n", path,
                    config.profile);

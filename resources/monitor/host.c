@@ -15,6 +15,7 @@
 #include "base/error.h"
 #include "base/log.h"
 #include "base/memory.h"
+#include "base/text.h"
 #include "net/msgpack.h"
 #include "net/rpc.h"
 #include "resources/monitor/host_private.h"
@@ -115,7 +116,8 @@ static void host_shutdown(struct host *h)
 
     if (h->shutting_down)
         return;
-    log_info("monitor", "shutting down: terminating %u resources", HASH_COUNT(h->entries));
+    log_info("monitor", "shutting down: terminating %u resource%s", HASH_COUNT(h->entries),
+             plural_s(HASH_COUNT(h->entries)));
     h->shutting_down = h->env.ending = true;
     HASH_ITER(hh, h->entries, e, next)
     {
@@ -169,6 +171,22 @@ static uint32_t order_offline(struct host *h, const struct value *params)
         report_absent(h, id, stop.next, MONITOR_OFFLINE, 0, "was not running");
     else
         unit_offline(u, &stop);
+    return 0;
+}
+
+static uint32_t order_configure(struct host *h, const struct value *params)
+{
+    const uint8_t *properties;
+    struct unit *u;
+    uint64_t id;
+    size_t len;
+
+    if (!value_get_uint(params, "id", &id) ||
+        !value_get_bin(params, "properties", &properties, &len))
+        return ERROR_INVALID_PARAMETER;
+    u = find_unit(h, id);
+    if (u != NULL)
+        unit_configure(u, properties, len);
     return 0;
 }
 
@@ -294,9 +312,11 @@ static void host_on_request(struct rpc_conn *c, struct rpc_request *r, const cha
         const char *method;
         uint32_t (*obey)(struct host *h, const struct value *params);
     } orders[] = {
-        {"online", order_online},       {"offline", order_offline}, {"fail", order_fail},
-        {"terminate", order_terminate}, {"control", order_control}, {"shutdown", order_shutdown},
-        {"watch", order_watch},         {"try_watchdog", NULL}, /* Sends its own reply. */
+        {"online", order_online},   {"offline", order_offline},
+        {"fail", order_fail},       {"terminate", order_terminate},
+        {"control", order_control}, {"shutdown", order_shutdown},
+        {"watch", order_watch},     {"configure", order_configure},
+        {"try_watchdog", NULL}, /* Sends its own reply. */
     };
     struct host *h = data;
     size_t i = 0;
@@ -391,7 +411,8 @@ static void prepare_cgroups(struct host *h)
              digest_bytes(h->dir, strlen(h->dir)));
     left = cgroup_sweep(own, prefix);
     if (left > 0)
-        log_warn("monitor", "ended %u resources that an earlier monitor left behind", left);
+        log_warn("monitor", "ended %u resource%s that an earlier monitor left behind", left,
+                 plural_s(left));
     h->cgroup_prefix = xasprintf("%s/%s", own, prefix);
     free(own);
 }

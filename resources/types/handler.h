@@ -62,8 +62,8 @@ struct handler_context {
     uint32_t budget_ms; /* Time to end the resource after the end of the lease; 0: at once. */
     const struct type *type;
     const struct value *properties; /* Checked against the type, required ones are there. */
-    const struct value *newest;     /* The properties when the offline order came: read those here
-                                     * that take effect with the next stop. */
+    const struct value *newest;     /* The properties as they were last set before the stop: read
+                                     * those here that take effect with the next stop. */
     const struct handler_events *events;
     void *data; /* For the events. */
 };
@@ -77,6 +77,9 @@ struct handler_ops {
     struct handler *(*open)(const struct handler_context *context);
     /* Start. Ends with ONLINE or FAILED. */
     void (*online)(struct handler *h, const uint8_t *instructions, size_t len);
+    /* The context's `newest` properties were replaced while the resource starts or runs. May be
+     * NULL. */
+    void (*configured)(struct handler *h);
     /* Stop in good order. Ends with OFFLINE or FAILED. May come while online() is still going on:
      * then report nothing for online() any more. If the instructions are malformed, ends with
      * FAILED and ERROR_INVALID_DATA. */
@@ -84,6 +87,9 @@ struct handler_ops {
     /* Get how long, in ms, the handler itself gives the resource to stop after offline(), by its
      * properties. The monitor expects no progress before that. NULL: 0. */
     uint64_t (*stop_ms)(const struct handler *h);
+    /* Get what the pending online(), offline() or check is waiting for, in `a`, for the text of a
+     * time-out. The function, or its result, is NULL if there is nothing to say. */
+    const char *(*waits_for)(const struct handler *h, struct arena *a);
     /* End everything at once. Cannot fail. Comes at most once, at any time after online(). One
      * OFFLINE follows when no process is left; other events are ignored. */
     void (*terminate)(struct handler *h);
