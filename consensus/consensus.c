@@ -540,6 +540,11 @@ uint64_t consensus_arrived_ms(const struct consensus *c)
     return c->arrived_ms;
 }
 
+bool consensus_has_applied(const struct consensus *c)
+{
+    return c->arrived_ms != 0;
+}
+
 uint64_t consensus_probe_ms(struct consensus *c)
 {
     return acked_probe_ms(c->acked);

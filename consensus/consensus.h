@@ -175,6 +175,9 @@ uint64_t consensus_position(const struct consensus *c); /* Entries applied. */
  * the present time. It is never before the entry was proposed, but may be long ago: if the leader
  * dies, its last entries are committed only when there is another one. */
 uint64_t consensus_arrived_ms(const struct consensus *c);
+/* Return whether this process has applied an entry. Until then the state is that of a snapshot, or
+ * empty: a node that was started without a quorum does not know how much is committed. */
+bool consensus_has_applied(const struct consensus *c);
 enum consensus_role consensus_role(const struct consensus *c);
 /* Get the role of any node in the newest configuration here; false if it is not a member. */
 bool consensus_role_of(const struct consensus *c, uint32_t id, enum consensus_role *ret);

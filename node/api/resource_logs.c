@@ -286,7 +286,7 @@ void serve_logs(const struct request *request)
     const struct node *n;
     const char *name = "";
 
-    if (r == NULL && consensus_arrived_ms(a->consensus) == 0) {
+    if (r == NULL && !consensus_has_applied(a->consensus)) {
         serve_unread(request, &w);
         return;
     }
