@@ -200,6 +200,7 @@ enum cause {
     CAUSE_DISK_ROOM,        /* The node's disk has room again. */
     CAUSE_DAEMON_RESTARTED, /* The daemon restarted within its lease: what ran there ran on. */
     CAUSE_RENAMED,
+    CAUSE_LAPSE_MONITOR_KILLED, /* One more reason for a lost lease: see pulse_on_crash(). */
     CAUSE_COUNT
 };
 /* True if `cause` says why a node lost its lease. */

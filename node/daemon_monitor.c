@@ -243,8 +243,16 @@ static uint64_t silent_ms(void *data)
     return d->monitor != NULL ? monitor_silent_ms(d->monitor) : 0;
 }
 
+static void on_trouble(const char *text, void *data)
+{
+    const struct daemon *d = data;
+
+    exposure_set_trouble(d->exposure, TROUBLE_MEMBERSHIP, text);
+}
+
 void daemon_hear_pulse(struct pulse_config *config)
 {
+    config->trouble = on_trouble;
     config->monitor_silent_ms = silent_ms;
     config->hears_majority = hears_majority;
     config->lease = on_lease;

@@ -30,7 +30,7 @@ struct exposure {
     uint32_t self;
     char *own;        /* NULL: this node has never had anything to say. */
     bool old_monitor; /* This node's monitor is from before an upgrade. */
-    char *trouble;    /* NULL: none. */
+    char *troubles[TROUBLE_KINDS]; /* NULL: none. */
     uint64_t version; /* Changes with any of the three above. */
     uv_timer_t timer;
     struct said said[NODES_MAX + 1]; /* In no order. */
@@ -56,6 +56,14 @@ static struct said *find(struct exposure *e, uint32_t id)
     return place;
 }
 
+static const char *own_trouble(const struct exposure *e)
+{
+    for (unsigned kind = 0; kind < TROUBLE_KINDS; kind++)
+        if (e->troubles[kind] != NULL)
+            return e->troubles[kind];
+    return NULL;
+}
+
 static void tell(const struct exposure *e, struct said *s, uint64_t incarnation)
 {
     struct rpc_conn *conn = peers_get(e->peers, s->id);
@@ -69,7 +77,7 @@ static void tell(const struct exposure *e, struct said *s, uint64_t incarnation)
     sink_kv_uint(&m.sink, "incarnation", incarnation);
     sink_kv_str(&m.sink, "text", e->own);
     sink_kv_bool(&m.sink, "old_monitor", e->old_monitor);
-    sink_kv_str(&m.sink, "trouble", e->trouble != NULL ? e->trouble : "");
+    sink_kv_str(&m.sink, "trouble", own_trouble(e) != NULL ? own_trouble(e) : "");
     rpc_notify(conn, "peer.exposed", &params);
     bytes_release(&params);
     s->told = e->version + incarnation;
@@ -120,12 +128,14 @@ void exposure_set(struct exposure *e, const char *text, bool old_monitor)
     tell_all_soon(e);
 }
 
-void exposure_set_trouble(struct exposure *e, const char *text)
+void exposure_set_trouble(struct exposure *e, enum trouble_kind kind, const char *text)
 {
-    if (text == e->trouble || (text != NULL && e->trouble != NULL && strcmp(text, e->trouble) == 0))
+    char **trouble = &e->troubles[kind];
+
+    if (text == *trouble || (text != NULL && *trouble != NULL && strcmp(text, *trouble) == 0))
         return;
-    free(e->trouble);
-    e->trouble = xstrdup(text);
+    free(*trouble);
+    *trouble = xstrdup(text);
     if (e->own == NULL)
         e->own = xstrdup("");
     tell_all_soon(e);
@@ -215,7 +225,7 @@ const char *exposure_trouble_of(const struct exposure *e, const struct node *n)
     const struct said *said = e != NULL && n->id != e->self ? said_by(e, n) : NULL;
 
     if (e != NULL && n->id == e->self)
-        return e->trouble;
+        return own_trouble(e);
     if (said != NULL && said->last_word[0] != '\0' && n->state == NODE_DOWN)
         return said->last_word;
     return said != NULL && said->trouble[0] != '\0' ? said->trouble : NULL;
@@ -229,6 +239,7 @@ void exposure_close(struct exposure *e)
 void exposure_free(struct exposure *e)
 {
     free(e->own);
-    free(e->trouble);
+    for (unsigned kind = 0; kind < TROUBLE_KINDS; kind++)
+        free(e->troubles[kind]);
     free(e);
 }

@@ -30,8 +30,10 @@ struct exposure *exposure_open(uv_loop_t *loop, struct replica *replica, struct 
 /* Set what this node's monitor says: why services would run on if all of Holdfast were killed, and
  * what to do about it; NULL: they would not. */
 void exposure_set(struct exposure *e, const char *text, bool old_monitor);
-/* Set what keeps this node from its work, or soon will, and what to do about it; NULL: nothing. */
-void exposure_set_trouble(struct exposure *e, const char *text);
+/* Set what keeps this node from its work, or soon will, and what to do about it; NULL: nothing of
+ * this kind. Of several kinds, the first is told. */
+enum trouble_kind { TROUBLE_DISK, TROUBLE_MEMBERSHIP, TROUBLE_KINDS };
+void exposure_set_trouble(struct exposure *e, enum trouble_kind kind, const char *text);
 /* There is a new connection to node `id`: tell it all again. It may have been started again, and
  * have forgotten what it was told. */
 void exposure_on_connected(struct exposure *e, uint32_t id);

@@ -2,6 +2,7 @@
 
 #include <assert.h>
 #include <inttypes.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -11,6 +12,7 @@
 #include "base/log.h"
 #include "base/memory.h"
 #include "consensus/consensus.h"
+#include "groupmgr/state/level.h"
 #include "net/msgpack.h"
 #include "net/rpc.h"
 #include "node/peers.h"
@@ -29,6 +31,17 @@ static bool reaches_somebody(const struct pulse *p)
     return false;
 }
 
+static void tell_trouble(const struct pulse *p, const char *text)
+{
+    if (p->config.trouble != NULL && !p->closing)
+        p->config.trouble(text, p->config.data);
+}
+
+static uint32_t clamp_ms(uint64_t ms)
+{
+    return ms > UINT32_MAX ? UINT32_MAX : (uint32_t)ms;
+}
+
 /* Note whether the monitor has been silent for a whole lease. By then its services have ended, and
  * it can neither report that nor start them again. So this node lets its lease run out, and other
  * nodes take its groups. */
@@ -42,6 +55,13 @@ static void look_at_monitor(struct pulse *p)
                   "no monitor has answered for %" PRIu64 " ms: this node gives up its lease until "
                   "one does. If holdfast-monitor hangs, kill it: another one is started",
                   silent_ms);
+    if (hangs != p->monitor_hangs)
+        tell_trouble(p, hangs
+                            ? "its monitor does not answer: if holdfast-monitor hangs there, kill "
+                              "it, and another one is started"
+                            : NULL);
+    if (hangs && p->lapse_cause == CAUSE_LAPSE_FROZEN)
+        p->lapse_ms = clamp_ms(silent_ms); /* It lasts beyond the end of the lease. */
     p->monitor_hangs = hangs;
 }
 
@@ -88,7 +108,7 @@ static void remember_why(struct pulse *p)
 
     measure(p); /* Include what froze this process until just now. */
     p->lapse_cause = lapse_verdict(&p->lapse, &ms);
-    p->lapse_ms = ms > UINT32_MAX ? UINT32_MAX : (uint32_t)ms;
+    p->lapse_ms = clamp_ms(ms);
     lapse_reset(&p->lapse);
     if (p->lapse_cause != CAUSE_NONE)
         log_error("pulse", "the lease was lost because %s, for %u ms",
@@ -181,13 +201,18 @@ static bool is_news(struct pulse *p, const char *refusal)
 static void join_done(uint32_t code, const struct reply *reply, void *data)
 {
     struct pulse *p = data;
+    char why[384], trouble[400];
 
     p->join_under_way = false;
-    if (code != 0 || reply->code == 0 || !is_news(p, reply->detail))
+    if (code != 0 || reply->code == 0 || !p->joining)
         return;
-    log_error("pulse", "this node cannot join: %s%s%s (%u %s)", error_text(reply->code),
-              reply->detail[0] != '\0' ? ": " : "", reply->detail, reply->code,
-              error_name(reply->code));
+    snprintf(why, sizeof why, "%s%s%s (%u %s)", error_text(reply->code),
+             reply->detail[0] != '\0' ? ": " : "", reply->detail, reply->code,
+             error_name(reply->code));
+    snprintf(trouble, sizeof trouble, "it cannot join: %s", why);
+    tell_trouble(p, trouble);
+    if (is_news(p, reply->detail))
+        log_error("pulse", "this node cannot join: %s", why);
 }
 
 static void resumption_said(uint32_t code, const struct reply *reply, void *data)
@@ -220,7 +245,9 @@ static void become(struct pulse *p, uint64_t incarnation, bool resumed)
     p->incarnation = incarnation;
     p->lapse_cause = CAUSE_NONE; /* The reason was sent with the attempt to join. */
     p->lapse_ms = 0;
-    p->refusal = 0;
+    p->refusal = p->crashed_ms = 0;
+    if (!p->monitor_hangs)
+        tell_trouble(p, NULL);
     replica_set_live(p->config.replica);
     log_info("pulse", "this node is a member, incarnation %" PRIu64 "%s", incarnation,
              resumed ? ", resumed: its resources never stopped" : "");
@@ -271,6 +298,8 @@ void pulse_on_crash(struct pulse *p)
     if (p->incarnation != 0 && !has_budgets(p))
         return;
     p->crashed = true;
+    if (p->incarnation != 0)
+        p->crashed_ms = clock_boot_ms();
     if (pulse_life(p) == 0)
         return;
     /* A daemon that is still resuming gives up in any case: its copy may lack the budgets. */
@@ -283,6 +312,8 @@ void pulse_on_crash(struct pulse *p)
 static bool must_wait_to_join(struct pulse *p, const struct node *n, const struct life_facts *life)
 {
     if (node_may_run_elsewhere(pulse_state(p), n, life)) {
+        tell_trouble(p, "it was last up on another machine, or with another copy of its data "
+                        "folder: it comes up when nothing can run there any more");
         if (is_news(p, "elsewhere"))
             log_warn("pulse",
                      "this node was last up on another machine, or with another copy of %s, and "
@@ -293,6 +324,8 @@ static bool must_wait_to_join(struct pulse *p, const struct node *n, const struc
     }
     if (!p->crashed || !has_budgets(p))
         return false;
+    tell_trouble(p, "its monitor was killed, so no StopCommand has run: it comes up by itself when "
+                    "the TerminateBudget of its services is over");
     if (is_news(p, "crashed"))
         log_warn("pulse", "services were killed with their monitor, and no StopCommand has run: "
                           "this node joins once its lease and their TerminateBudget have ended");
@@ -323,6 +356,10 @@ static void join_read(uint32_t code, void *data)
     if (n != NULL && must_wait_to_join(p, n, &life))
         return;
     p->join_sent_ms = clock_boot_ms();
+    if (p->crashed_ms != 0 && cluster_level(pulse_state(p)) >= MONITOR_KILLED_LEVEL) {
+        p->lapse_cause = CAUSE_LAPSE_MONITOR_KILLED;
+        p->lapse_ms = clamp_ms(p->join_sent_ms - p->crashed_ms);
+    }
     p->join_client = digest_bytes(p->config.disk, strlen(p->config.disk)) | 1;
     p->join_seq = pulse_join_number(cluster_index(pulse_state(p)), p->join_sent_ms);
     struct command cmd = {.kind = COMMAND_NODE_UP,

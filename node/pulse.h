@@ -62,6 +62,9 @@ struct pulse_config {
     bool (*hears_majority)(void *data);
     /* Get for how long this node has had no monitor that works; 0: it has one. */
     uint64_t (*monitor_silent_ms)(void *data);
+    /* `text` says what keeps this node out of the cluster, and what helps; NULL: nothing does any
+     * more. The callback may be NULL. */
+    void (*trouble)(const char *text, void *data);
     void *data;
 };
 

@@ -71,6 +71,7 @@ struct pulse {
     uint64_t join_client, join_seq; /* Identify the NODE_UP that was sent then. */
     bool joining, join_under_way, stopped;
     bool crashed;        /* pulse_on_crash() was called, and this node has not come up since. */
+    uint64_t crashed_ms; /* When that ended an incarnation of this daemon; 0: it did not. */
     bool monitor_hangs;  /* See look_at_monitor(). */
     unsigned period_ms;  /* Period of `timer`. */
     uint64_t refusal;    /* Digest of the reason last logged why this node could not join. */

@@ -58,7 +58,7 @@ static void tell_others(const struct space *s)
         text = xasprintf("its disk is full: free some space in %s before its log has to wait for "
                          "that",
                          dir);
-    exposure_set_trouble(s->exposure, text);
+    exposure_set_trouble(s->exposure, TROUBLE_DISK, text);
     free(text);
 }
 

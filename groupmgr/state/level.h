@@ -44,6 +44,8 @@ enum { WITNESS_TOLD_LEVEL = 3 };
 enum { SINGULAR_LEVEL = 3 };
 /* From this level on, thousands of groups are placed or started a few at a time: rescue.c. */
 enum { TURNS_LEVEL = 3 };
+/* From this level on, a node may give CAUSE_LAPSE_MONITOR_KILLED as a reason. */
+enum { MONITOR_KILLED_LEVEL = 3 };
 /* From this level on, the state says when a node's lease ran out. */
 enum { LAPSE_TIME_LEVEL = 3 };
 /* From this level on, a group reads Pending while its node is down and may still be ending a

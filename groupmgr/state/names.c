@@ -76,7 +76,7 @@ static const struct {
     [CAUSE_FAILED] = {"failed", "it failed"},
     [CAUSE_PROVIDER_FAILED] = {"provider-failed", "something it depends on failed"},
     [CAUSE_RESTART] = {"restart", "it is restarted after a failure"},
-    [CAUSE_FAILOVER] = {"failover", "its restarts on @ are used up"},
+    [CAUSE_FAILOVER] = {"failover", "it failed on @, and no restart there was left to try"},
     [CAUSE_NODE_UP] = {"node-up", "@ came up"},
     [CAUSE_NODE_LEASE_EXPIRED] = {"node-lease-expired", "@ was not heard of for a lease"},
     [CAUSE_NODE_STOPPED] = {"node-stopped", "@ was stopped in order"},
@@ -147,7 +147,7 @@ static const struct {
     [CAUSE_LAPSE_FROZEN] = {"lapse-frozen", "its daemon or monitor was frozen"},
     [CAUSE_LAPSE_DAEMON_DEAD] = {"lapse-daemon-dead", "its daemon was dead"},
     [CAUSE_ENDING] = {"ending", "@ is down and has its TerminateBudget to end it"},
-    [CAUSE_ENDED] = {"ended", "nothing of it runs on @ any more"},
+    [CAUSE_ENDED] = {"ended", "the wait for its TerminateBudget on @ is over"},
     [CAUSE_LEVEL_RAISED] = {"level-raised", "an operator raised the functional level"},
     [CAUSE_RECOVERED] = {"recovered", "a majority was lost for good, and the cluster went on "
                                       "without it"},
@@ -160,6 +160,8 @@ static const struct {
     [CAUSE_DAEMON_RESTARTED] = {"daemon-restarted", "the daemon of @ had ended, and was started "
                                                     "again in time: what ran there ran on"},
     [CAUSE_RENAMED] = {"renamed", "a client gave it another name"},
+    [CAUSE_LAPSE_MONITOR_KILLED] = {"lapse-monitor-killed",
+                                    "its monitor was killed, and it stayed out of the cluster"},
 };
 
 const char *cause_name(enum cause c)
@@ -354,5 +356,6 @@ const char *event_state_name(const struct event *e, uint32_t state)
 
 bool cause_is_lapse(enum cause cause)
 {
-    return cause >= CAUSE_LAPSE_NO_CONNECTION && cause <= CAUSE_LAPSE_DAEMON_DEAD;
+    return (cause >= CAUSE_LAPSE_NO_CONNECTION && cause <= CAUSE_LAPSE_DAEMON_DEAD) ||
+           cause == CAUSE_LAPSE_MONITOR_KILLED;
 }

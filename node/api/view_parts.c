@@ -64,7 +64,7 @@ static const char *cause_text_of_group(enum cause cause, enum command_kind comma
     case CAUSE_FAILED:
         return "# failed";
     case CAUSE_FAILOVER:
-        return "the restarts of # on @ are used up";
+        return "# failed on @, and no restart there was left to try";
     case CAUSE_CANNOT_ONLINE_HERE:
         return "# cannot come online on @";
     case CAUSE_CANNOT_ONLINE_ANYWHERE:

@@ -273,6 +273,16 @@ def test_a_cluster_takes_another_name():
         c.assert_equal_copies()
 
 
+def test_a_name_that_another_node_has_is_told_by_the_others():
+    with Cluster(3, profile="fast") as c:
+        c.script("stop", "n3")
+        edit(c, "n3", ("name = n3", "name = n1"), ("n1=", "other="), ("n3=", "n1="))
+        c.script("start", "--no-wait", "n3")
+        wait_for(lambda: "it cannot join: the node exists already"
+                 in c.cli("n2", "cluster", "status").stdout,
+                 describe=lambda: (c.dir / "n3" / "log").read_text()[-2000:])
+
+
 def test_a_wrong_name_of_the_cluster_is_told_on_both_sides():
     cause = "this is cluster local, and the caller's file says other: `[cluster] name` must be"
 
