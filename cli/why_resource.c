@@ -33,9 +33,16 @@ static bool has_pending(const struct value *r)
     return pending != NULL && pending->len > 0;
 }
 
+/* Returns whether a client has taken this resource offline, and not its group. */
+static bool is_kept_offline(const struct story *s, const struct value *r)
+{
+    return strcmp(text_persistent(s->a, r), "Offline") == 0 &&
+           strcmp(text_persistent(s->a, s->group), "Online") == 0;
+}
+
 static bool is_remarkable(const struct story *s, const struct value *r)
 {
-    return strcmp(text_state(s->a, r, "state"), wanted_state(s, r)) != 0 ||
+    return strcmp(text_state(s->a, r, "state"), wanted_state(s, r)) != 0 || is_kept_offline(s, r) ||
            value_is_true(r, "locked") || value_is_true(r, "maintenance") ||
            text_is_known(text_field(s->a, r, "refused")) ||
            value_has_str(value_get_array(r, "status"), "embedded-failure") || has_pending(r);
@@ -182,6 +189,11 @@ void why_tell_resource(struct story *s, const struct value *r)
     const char *failure = text_failure(s->a, r), *refused = text_field(s->a, r, "refused");
 
     tell_resource_state(s, r);
+    if (is_kept_offline(s, r))
+        fprintf(s->out,
+                "    It is wanted Offline, since a client has asked for that: `holdfast resource "
+                "online %s` ends it.\n",
+                text_field(s->a, r, "name"));
     tell_ending(s, r);
     tell_verdict(s, r);
     if (is_starting(r))

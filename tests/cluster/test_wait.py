@@ -155,3 +155,15 @@ def test_a_dead_owner_is_not_taken_for_online_after_a_power_cut():
         for node in ("n1", "n2"):
             c.script("start", node, "--no-wait")
         assert c.json("n1", "wait", "group", "web")["owner"] != "n3"
+
+
+def test_why_names_the_resource_that_was_taken_offline():
+    with Cluster(1) as c:
+        c.cli("n1", "group", "create", "g")
+        for name in ("ip", "app"):
+            c.cli("n1", "resource", "create", f"g/{name}", "--type", "dummy")
+        c.cli("n1", "resource", "depend", "app", "--on", "ip")
+        c.cli("n1", "group", "online", "g", "--wait")
+        c.cli("n1", "resource", "offline", "ip", "--wait")
+        for name in ("g", "ip"):
+            assert "`holdfast resource online ip` ends it" in c.cli("n1", "why", name).stdout
