@@ -85,6 +85,14 @@ static const char *advice_if_refused(struct cli *cli, const struct call_outcome 
         if (c->run == run_group_cancel || c->run == run_operation_cancel)
             return "holdfast operation list";
         return c->operand == WORD_NODE ? arena_printf(a, "holdfast why %s", cli->operand) : NULL;
+    case ERROR_CANT_EVICT_ACTIVE_NODE:
+        /* A node that is down cannot be drained. */
+        if (strstr(o->message, "fence confirm") != NULL ||
+            strstr(o->message, "being fenced") != NULL)
+            return "repeat this when the wait is over: `holdfast cluster status` tells for what "
+                   "the "
+                   "node's groups wait";
+        return NULL;
     case ERROR_RESOURCE_NOT_ONLINE:
         return c->run == run_resource_restart
                    ? arena_printf(a, "holdfast resource online %s", cli->operand)

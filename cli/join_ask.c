@@ -22,6 +22,7 @@ enum {
     CONNECT_MS = 2000,
     ASK_MS = 6000,
     DOWN_MS = 20000, /* Longest wait until a node is declared down: a lease and a margin. */
+    TELL_MS = 3000,  /* After so long, say what is waited for. */
     POLL_MS = 100,
     NODE_EVICT_FORCE = 0x1,
     NODE_EVICT_REPLACE = 0x2, /* Needs functional level REPLACE_LEVEL. */
@@ -215,22 +216,30 @@ int join_ask(struct join *j)
 
 /* Wait until the cluster sees the old member as down. This command holds the locks of the folder,
  * so no daemon runs in it, but the other nodes notice that only when the node's lease has run out.
- * If the old member runs on another machine, it stays up, and this gives up after DOWN_MS. */
+ * If the old member runs on another machine, it stays up, and this gives up after DOWN_MS, or
+ * with --timeout. */
 static int wait_until_down(struct join *j)
 {
     struct timespec pause = {.tv_nsec = POLL_MS * 1000000L};
-    uint64_t until_ms = clock_boot_ms() + DOWN_MS;
+    uint64_t began_ms = clock_boot_ms(), until_ms = began_ms + DOWN_MS;
+    bool is_cut_short = j->cli->deadline_ms != 0 && j->cli->deadline_ms < until_ms, told = false;
     int status = CLI_DONE;
 
+    if (is_cut_short)
+        until_ms = j->cli->deadline_ms;
     while (status == CLI_DONE && j->member != NULL &&
            !value_is_str(value_get(j->member, "state"), "Down")) {
-        if (clock_boot_ms() >= until_ms) {
+        if (clock_boot_ms() + POLL_MS >= until_ms) {
             cli_report(j->cli, j->about, ERROR_CANT_EVICT_ACTIVE_NODE,
                        arena_printf(&j->cli->arena, "it is %s, at %s: nothing was changed",
                                     text_field(&j->cli->arena, j->member, "state"),
                                     text_field(&j->cli->arena, j->member, "address")),
                        "is this the machine that was meant? If so, stop holdfastd where it runs");
-            return CLI_FAILED;
+            return is_cut_short ? CLI_TIMED_OUT : CLI_FAILED;
+        }
+        if (!told && clock_boot_ms() - began_ms >= TELL_MS && !cli_has(j->cli, OPTION_JSON)) {
+            fprintf(j->cli->io->err, "%s: waiting until the cluster sees it as Down\n", j->about);
+            told = true;
         }
         nanosleep(&pause, NULL);
         status = join_read_member(j);

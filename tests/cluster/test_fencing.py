@@ -150,6 +150,8 @@ def test_a_group_that_waits_for_fencing_is_not_told_as_stopped():
         for what in ("group g", "resource r"):
             assert f"{what}  Online -> Offline (unconfirmed) on {owner}" in events, events
         assert f"may still run on {owner}" in c.cli(here, "group", "offline", "g").stdout
+        refused = c.cli(here, "node", "evict", owner, "--force", check=False).stderr
+        assert "5009" in refused and "--drain" not in refused, refused
         for words in ("wait group g offline", "group offline g --wait"):
             assert c.cli(here, *words.split(), "--timeout", "1", check=False).returncode == 4
 

@@ -296,6 +296,15 @@ def test_a_new_disk_and_steps_that_were_broken_off():
         assert done.returncode == 1 and "nothing was changed" in done.stderr
 
 
+def test_replacing_a_node_that_runs_elsewhere_ends_with_the_timeout(tmp_path):
+    with Cluster(3) as c:
+        done = join(c, "--replace", seed(c), "--name", "n3", "--data", str(tmp_path / "data"),
+                    "--config", str(tmp_path / "holdfast.conf"), "--timeout", "5",
+                    "--address", f"127.0.0.1:{free_port()}", check=False)
+        assert done.returncode == 4 and "nothing was changed" in done.stderr, done.stderr
+        assert "waiting until the cluster sees it as Down" in done.stderr
+
+
 def test_who_waits_for_a_parent_that_would_start_it_again():
     """A parent in its pause has no lock: it would start the daemon on what is half moved."""
     with Cluster(3, profile="fast") as c:
