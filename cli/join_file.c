@@ -128,6 +128,20 @@ static void add_seeds(struct join *j, const char *list)
     }
 }
 
+/* Add the members that the daemon last knew, from DATA/peers (node/peers_file.h). The configuration
+ * names only those that were there when this node joined. */
+static void add_known_members(struct join *j)
+{
+    FILE *f = fopen(arena_printf(&j->cli->arena, "%s/peers", j->data), "re");
+    char address[300];
+
+    if (f == NULL)
+        return;
+    while (fscanf(f, "%*s %299s %*[^\n]", address) == 1)
+        add_seed(j, address, strlen(address));
+    fclose(f);
+}
+
 /* Add the address of a peer, NAME=HOST:PORT, perhaps with /ROLE. */
 static void add_peer(struct join *j, const char *peer)
 {
@@ -349,6 +363,8 @@ int join_read_file(struct join *j)
     if (!j->file_exists)
         join_fill_in(j);
     take_address(j);
+    if (j->file_exists && cli_has(cli, OPTION_REPLACE) && cli->rest_count == 0)
+        add_known_members(j);
     if (j->seed_count == 0)
         return no_seed(j);
     j->about = arena_printf(&cli->arena, "node %s", j->name);

@@ -85,6 +85,19 @@ def test_a_founder_without_its_folder_begins_no_second_cluster():
         assert member(c, "n1", "n2")["state"] == "Up"
 
 
+def test_a_founder_is_replaced_through_members_that_only_its_folder_knows():
+    with Empty() as c:
+        assert create("production", *words_for(c, "n1")).returncode == 0
+        adopt(c, "n1")
+        add(c, "n2")
+        add(c, "n3")
+        wait_for(lambda: all("voter" in member(c, name)["role"] for name in c.names), DEADLINE)
+        c.script("stop", "n1")
+        join(c, "--replace", "--config", str(c.dir / "n1" / "holdfast.conf"), "--wait")
+        adopt(c, "n1")
+        assert member(c, "n1", "n2")["id"] == 4
+
+
 def test_who_joined_and_lost_its_folder_is_told_of_by_those_that_it_asks():
     with Empty() as c:
         assert create("production", *words_for(c, "n1")).returncode == 0
