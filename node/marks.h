@@ -111,7 +111,7 @@ void marks_learn_origin(struct marks *m, uint64_t origin);
 
 /* For consensus_callbacks.mark and .refuse_mark. */
 const char *marks_text(const struct marks *m);
-const char *marks_refuse(const struct marks *m, uint32_t id, const char *mark);
+const char *marks_refuse(struct marks *m, uint32_t id, const char *mark);
 /* Get why to refuse node `id` with the data folder `disk`: another folder is known under this id.
  * NULL: none is. */
 const char *marks_refuse_disk(struct marks *m, uint32_t id, const char *disk);

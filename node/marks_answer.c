@@ -309,8 +309,10 @@ void marks_on_reached(struct marks *m, uint32_t id, const struct value *params)
 
 /* ----------------------------------------------------------------- connections */
 
-const char *marks_refuse(const struct marks *m, uint32_t id, const char *mark)
+const char *marks_refuse(struct marks *m, uint32_t id, const char *mark)
 {
+    static const char old_copy[] =
+        "its data folder is an old copy: another one of this node has been started since";
     struct mark_record known;
     struct mark said;
 
@@ -321,7 +323,9 @@ const char *marks_refuse(const struct marks *m, uint32_t id, const char *mark)
     if (said.count > known.mark.count ||
         (said.count == known.mark.count && said.token == known.mark.token))
         return NULL;
-    return "its data folder is an old copy: another one of this node has been started since";
+    if (marks_refusal(m, id, 0) == NULL) /* The answer to its question says more. */
+        remember_refusal(m, id, old_copy);
+    return old_copy;
 }
 
 const char *marks_refuse_disk(struct marks *m, uint32_t id, const char *disk)
