@@ -227,6 +227,7 @@ static int transport_connect(struct raft_uv_transport *raft, struct raft_uv_conn
         .handlers = &none,
         .data = a,
         .connect_timeout_ms = t->config.connect_timeout_ms,
+        .lookup_timeout_ms = RPC_LOOKUP_PATIENT_MS,
         .user_timeout_ms = t->config.user_timeout_ms,
     };
     a->dial = rpc_dial(t->config.loop, &to, &options, attempt_dialed);

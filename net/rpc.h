@@ -88,8 +88,13 @@ struct rpc_dial_options {
     void *data;
     const struct rpc_limits *limits; /* NULL: defaults. */
     unsigned connect_timeout_ms;     /* 0: 2000. */
+    /* Limit for looking a name up; the time to connect begins after that. 0: both together have
+     * `connect_timeout_ms`. */
+    unsigned lookup_timeout_ms;
     unsigned user_timeout_ms;
 };
+/* For callers that dial until they succeed: a resolver gives each dead name server 5 s. */
+enum { RPC_LOOKUP_PATIENT_MS = 30000 };
 struct rpc_dial;
 typedef void (*rpc_dialed)(struct rpc_conn *c, uint32_t code, void *data);
 struct rpc_dial *rpc_dial(uv_loop_t *loop, const struct address *address,

@@ -214,8 +214,21 @@ static void dial_next(struct rpc_dial *d)
 
 /* ----------------------------------------------------------------- look up */
 
+static unsigned connect_timeout_ms(const struct rpc_dial *d)
+{
+    return d->options.connect_timeout_ms != 0 ? d->options.connect_timeout_ms : CONNECT_TIMEOUT_MS;
+}
+
+static void dial_limit(struct rpc_dial *d, unsigned ms)
+{
+    d->deadline_ms = uv_now(d->loop) + ms;
+    uv_timer_start(&d->timer, on_timer, ms, 0);
+}
+
 static void dial_found(struct rpc_dial *d, struct addrinfo *list)
 {
+    if (d->options.lookup_timeout_ms != 0)
+        dial_limit(d, connect_timeout_ms(d));
     d->list = list;
     d->next = list;
     dial_next(d);
@@ -249,6 +262,8 @@ static void dial_look_up(struct rpc_dial *d)
         dial_found(d, literal);
         return;
     }
+    if (d->options.lookup_timeout_ms != 0)
+        dial_limit(d, d->options.lookup_timeout_ms);
     snprintf(service, sizeof service, "%u", (unsigned)d->address.port);
     d->lookup = xcalloc(1, sizeof *d->lookup);
     d->lookup->dial = d;
@@ -266,13 +281,8 @@ static void dial_look_up(struct rpc_dial *d)
 
 static void dial_start(struct rpc_dial *d)
 {
-    unsigned timeout_ms = d->options.connect_timeout_ms;
-
     d->started = true;
-    if (timeout_ms == 0)
-        timeout_ms = CONNECT_TIMEOUT_MS;
-    d->deadline_ms = uv_now(d->loop) + timeout_ms;
-    uv_timer_start(&d->timer, on_timer, timeout_ms, 0);
+    dial_limit(d, connect_timeout_ms(d));
     if (d->address.is_unix)
         connect_unix(d);
     else

@@ -164,6 +164,7 @@ static void peer_dial(struct peer *p)
         .handlers = &handlers,
         .data = p,
         .connect_timeout_ms = c->connect_timeout_ms,
+        .lookup_timeout_ms = RPC_LOOKUP_PATIENT_MS,
         .user_timeout_ms = c->user_timeout_ms,
     };
     p->dial = rpc_dial(c->loop, &address, &options, on_dialed);

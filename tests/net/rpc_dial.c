@@ -231,3 +231,31 @@ Test(rpc_dial, a_look_up_that_hangs_ends_in_a_time_out)
     close(fds[0]);
     cr_assert_eq(o.count, 1);
 }
+
+Test(rpc_dial, a_slow_look_up_with_a_limit_of_its_own_leaves_the_time_to_connect)
+{
+    struct outcome patient = {0}, hasty = {0};
+    struct rpc_dial_options options = {.handlers = &no_handlers,
+                                       .data = &patient,
+                                       .connect_timeout_ms = 500,
+                                       .lookup_timeout_ms = 60000};
+    struct address a = {.host = "localhost", .port = closed_port()};
+    struct world w;
+    uv_work_t works[16];
+    int fds[2];
+
+    world_setup(&w);
+    cr_assert_eq(pipe(fds), 0);
+    for (int i = 0; i < 16; i++) {
+        works[i].data = &fds[0];
+        uv_queue_work(&w.loop, &works[i], work_wait, NULL);
+    }
+    rpc_dial(&w.loop, &a, &options, on_dialled);
+    dial(&w, &a, 600, &hasty);
+    RUN_UNTIL(&w, hasty.count == 1);
+    close(fds[1]);
+    RUN_UNTIL(&w, patient.count == 1);
+    cr_assert_eq(patient.code, ERROR_CONNECTION_REFUSED);
+    world_teardown(&w);
+    close(fds[0]);
+}
