@@ -66,7 +66,8 @@
  * 15. A snapshot for a follower that cannot be reached is read from the disk with every heartbeat,
  *    whole: if it is large, the next read begins before the last has ended, and memory, threads and
  *    disk are kept from everything else. Therefore one is read at a time, and reading takes at most
- *    a tenth of the time.
+ *    a tenth of the time. raft asks anew with each heartbeat that the follower rejects, so of the
+ *    requests that have gathered meanwhile only one is served.
  * 16. libraft takes the address for a follower's snapshot from its configuration when reading the
  *    snapshot begins (legacy.c, legacyLoadSnapshot). A change of the configuration may have freed
  *    that address before the snapshot is sent. The guard looks the address up again; a server that

@@ -19,7 +19,7 @@ struct guarded_get {
 
 /* Answer raft's request with an empty snapshot, which guard_io_send() does not send: libraft must
  * not be told of an error (guard.h, 29). */
-static void answer_in_vain(const struct guarded_get *get, int fault)
+static void answer_in_vain(const struct guarded_get *get)
 {
     struct raft_snapshot *empty = raft_calloc(1, sizeof *empty);
     struct raft_buffer *buffer = raft_calloc(1, sizeof *buffer);
@@ -29,7 +29,6 @@ static void answer_in_vain(const struct guarded_get *get, int fault)
         guard_die(g, "reading a snapshot for a follower", RAFT_NOMEM);
     guard_free_snapshot(get->read);
     *empty = (struct raft_snapshot){.index = UINT64_MAX, .bufs = buffer, .n_bufs = 1};
-    g->snapshot_fault = fault;
     g->withholding = true;
     get->cb(get->user, empty, 0);
     g->withholding = false;
@@ -44,10 +43,12 @@ static void get_end(struct guarded_get *get, int fault)
 
     g->getting = false;
     g->get_next_ms = now + (pause_ms < PAUSE_MS_MAX ? pause_ms : PAUSE_MS_MAX);
-    if (fault == 0)
+    if (fault == 0) {
         get->cb(get->user, get->read, 0);
-    else
-        answer_in_vain(get, fault);
+    } else {
+        g->snapshot_fault = fault;
+        answer_in_vain(get);
+    }
     free(get);
 }
 
@@ -98,11 +99,34 @@ int guard_take_snapshot_fault(struct guard *g)
     return fault;
 }
 
+/* Keep one of the requests that wait, and answer the others with nothing: see guard.h, 15. They do
+ * not say which follower they are for, so `draw` chooses, and each follower has its chance. */
+static void keep_one_get(struct guard *g, uint64_t draw)
+{
+    struct guarded_get *get = g->gets, *next;
+    unsigned count = 1;
+
+    for (next = get->next; next != NULL; next = next->next)
+        count++;
+    for (unsigned i = 0; get != NULL; i++, get = next) {
+        next = get->next;
+        if (i == draw % count) {
+            get->next = NULL;
+            g->gets = get;
+            continue;
+        }
+        answer_in_vain(get);
+        free(get);
+    }
+}
+
 void guard_go_on_getting(struct guard *g, bool all)
 {
     uint64_t now = clock_boot_ms();
 
     while (g->gets != NULL && (all || (!g->getting && now >= g->get_next_ms))) {
+        if (!all)
+            keep_one_get(g, now);
         struct guarded_get *get = g->gets;
         g->gets = get->next;
         if (g->gets == NULL)

@@ -478,9 +478,9 @@ int guard_io_send(struct raft_io *io, struct raft_io_send *req, const struct raf
     struct guard *g = guard_of(io);
     struct raft_message corrected;
 
-    if (g->closed != NULL || g->withholding)
+    if (g->closed != NULL)
         return RAFT_CANCELED; /* libraft then frees the message. */
-    if (g->held) {            /* Only a lone voter sends anything while held. */
+    if (g->held || g->withholding) { /* Only a lone voter sends anything while held. */
         cb(req, RAFT_CANCELED);
         return 0;
     }

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/clock.h"
+#include "consensus/guard_private.h"
 #include "tests/consensus/guard_fake.h"
 #include "tests/consensus/world.h"
 
@@ -323,4 +324,52 @@ Test(guard, says_what_helps_if_the_machine_has_no_asynchronous_io_left)
     cr_expect_not_null(
         strstr(io_remedy("setup writer for open-1: AIO events user limit exceeded"), "sysctl"));
     cr_expect_str_eq(io_remedy("write: no space left on device"), "");
+}
+
+static struct {
+    struct raft_io_snapshot_get *req; /* The read that is under way. */
+    raft_io_snapshot_get_cb cb;
+    unsigned begun, answered;
+} reads;
+
+static int begin_read(struct raft_io *io, struct raft_io_snapshot_get *req,
+                      raft_io_snapshot_get_cb cb)
+{
+    (void)io;
+    reads.req = req;
+    reads.cb = cb;
+    reads.begun++;
+    return 0;
+}
+
+static void fail_read(void)
+{
+    reads.cb(reads.req, raft_malloc(sizeof(struct raft_snapshot)), RAFT_IOERR);
+}
+
+static void on_got(struct raft_io_snapshot_get *req, struct raft_snapshot *s, int status)
+{
+    (void)req;
+    cr_assert_eq(status, 0);
+    raft_free(s->bufs);
+    raft_free(s);
+    reads.answered++;
+}
+
+/* raft asks anew with each heartbeat that a follower rejects. */
+Test(guard, requests_for_the_snapshot_do_not_pile_up)
+{
+    struct raft_io_snapshot_get requests[10];
+    struct fake f;
+
+    fake_open(&f);
+    f.guard->original.snapshot_get = begin_read;
+    for (unsigned i = 0; i < 10; i++)
+        f.io.snapshot_get(&f.io, &requests[i], on_got);
+    fail_read();
+    while (reads.begun < 2)
+        guard_watch(f.guard);
+    fail_read();
+    cr_assert_eq(reads.answered, 10);
+    fake_close(&f);
 }
