@@ -138,9 +138,10 @@ static bool attempt(struct cli *cli, const struct call *call, struct once *once,
      * our own time is over. */
     outcome->from_node = outcome->code != RPC_S_CALL_FAILED &&
                          (outcome->code != ERROR_TIMEOUT || clock_boot_ms() < give_up_ms);
-    if (outcome->from_node && outcome->code == RPC_S_CALL_FAILED_DNE) {
-        /* This copy of the call came too late to be applied. A new copy may be in time, or an
-         * earlier one was applied. */
+    if (outcome->from_node && (outcome->code == RPC_S_CALL_FAILED_DNE ||
+                               (outcome->code == RPC_S_SERVER_TOO_BUSY && once->uncertain))) {
+        /* Only this copy of the call was refused: it came too late, or there was no room for its
+         * answer. A new copy may be applied, and so may an earlier one. */
         outcome->from_node = false;
         return false;
     }

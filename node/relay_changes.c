@@ -139,6 +139,14 @@ static void change_answered(struct change *ch, uint32_t code, const struct reply
             return;
         }
     }
+    /* A refusal for want of room is not remembered, so it does not stop an earlier copy that is
+     * still on its way. */
+    if (code == 0 && reply->code == RPC_S_SERVER_TOO_BUSY && ch->uncertain &&
+        ch->dated != CHANGE_OWN) {
+        ch->state = CHANGE_WAITING;
+        change_end_unanswered(ch, ERROR_TIMEOUT, true);
+        return;
+    }
     ch->state = CHANGE_WAITING; /* Held by neither log nor call any more. */
     change_end(ch, code, reply);
 }

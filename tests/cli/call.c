@@ -53,6 +53,25 @@ static void give_up(const struct fake_request *request, struct fake_answer *answ
     answer->message = "no leader was found";
 }
 
+static void hang_up_then_be_busy(const struct fake_request *request, struct fake_answer *answer,
+                                 void *data)
+{
+    (void)data;
+    answer->hang_up = request->seen == 0;
+    answer->code = 1723;
+}
+
+Test(call, a_busy_cluster_does_not_tell_the_fate_of_an_earlier_copy)
+{
+    struct fake *f = fake_start(hang_up_then_be_busy, NULL);
+    struct run r = RUN(f, "group", "offline", "g", "--timeout", "2");
+
+    cr_expect_eq(r.status, CLI_TIMED_OUT, "%s", r.err);
+    cr_expect(strstr(r.err, "it may still be done"), "%s", r.err);
+    run_release(&r);
+    fake_stop(f);
+}
+
 Test(call, nobody_there_is_status_3_at_once)
 {
     uint64_t begun_ms = clock_boot_ms();
