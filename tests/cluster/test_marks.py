@@ -105,6 +105,13 @@ def acknowledge(cluster, name):
     client.close()
 
 
+def reach_known(cluster, node, of):
+    """(term, index) up to which the log of node number `of` reaches, by the marks of `node`."""
+    records = (cluster.dir / node / "marks").read_bytes()[128:]
+    return next((term, index) for number, term, index in struct.iter_unpack("=Q80xQQ24x", records)
+                if number == of)
+
+
 def lose_by_setting_back(cluster, copy, put_back=set_back):
     """n1 is away while n2 and n3 acknowledge a change; then n3 forgets it, and n2 is away. A
     majority that knows nothing of it must not come about."""
@@ -158,6 +165,9 @@ def test_a_folder_restored_from_a_backup_of_its_present_life_is_refused():
         copy = frozen_folder_of(c, "n3")
         acknowledge(c, "since")
         c.assert_equal_copies()
+        # If n3 leads, the others learn of its log only a few times a second.
+        reach = reach_known(c, "n3", 3)
+        wait_for(lambda: reach_known(c, "n2", 3) > reach)
         lose_by_setting_back(c, copy)
         with started(c.dir / "n3" / "holdfast.conf") as n3:
             # n1 may know too little to refuse it; then it has not the say alone, since the
