@@ -169,7 +169,12 @@ static bool has_ended(struct wait *w, struct arena *a, const struct value *objec
         return false;
     if (!is_at_rest(a, object) || (running != 0 && running == w->operation))
         return false;
-    return is_as_asked(w, a, object) ? is_proved(w, object) : !recovers(object);
+    if (is_as_asked(w, a, object))
+        return is_proved(w, object);
+    /* A service that is Online on another node than asked for must stay so, too: the report would
+     * otherwise read as if it were safe there. */
+    return !recovers(object) &&
+           (value_is_str(value_get(object, "state"), "Failed") || is_proved(w, object));
 }
 
 /* -------------------------------------------------------------- live line */

@@ -400,3 +400,15 @@ Test(wait, a_resource_is_done_when_its_group_is_at_rest)
     run_release(&r);
     fake_stop(f);
 }
+
+Test(wait, a_service_that_came_back_from_a_move_has_to_stay_too)
+{
+    struct story falls = {{BLIND("Online", "44", ""), BLIND("Failed", "44", "")}, 997};
+    struct fake *f = fake_start(tell, &falls);
+    struct run r = RUN(f, "group", "move", "g", "--to", "n2", "--wait");
+
+    cr_expect_eq(r.status, CLI_FAILED);
+    cr_expect(strstr(r.err, "group g: Failed on n1 after "), "%s", r.err);
+    run_release(&r);
+    fake_stop(f);
+}
