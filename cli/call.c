@@ -299,15 +299,38 @@ int cli_read(struct cli *cli, const char *method, const char *name, const char *
     return cli_call(cli, &call, about, &cli->arena, ret);
 }
 
-const struct value *cli_read_quietly(struct cli *cli, const char *method, const char *name)
+const struct value *cli_call_quietly(struct cli *cli, struct call *call)
 {
     bool quiet = cli->quiet;
     const struct value *answer;
 
+    if (cli_has(cli, OPTION_STALE))
+        call_true(call, "stale");
     cli->quiet = true;
-    int status = cli_read(cli, method, name, NULL, &answer);
+    int status = cli_call(cli, call, NULL, &cli->arena, &answer);
     cli->quiet = quiet;
     return status == CLI_DONE ? answer : NULL;
+}
+
+const struct value *cli_read_quietly(struct cli *cli, const char *method, const char *name)
+{
+    struct call call;
+
+    call_init(&call, method, false);
+    call_str(&call, "name", name);
+    return cli_call_quietly(cli, &call);
+}
+
+const struct value *cli_read_events_quietly(struct cli *cli, uint64_t index)
+{
+    const struct value *events;
+    struct call call;
+
+    call_init(&call, "events.list", false);
+    call_uint(&call, "since", index > 0 ? index - 1 : 0);
+    call_uint(&call, "limit", EVENTS_LIMIT_MAX);
+    events = cli_call_quietly(cli, &call);
+    return events != NULL && events->type == VALUE_ARRAY ? events : NULL;
 }
 
 /* -------------------------------------------------------------- resources */

@@ -87,6 +87,10 @@ int cli_check_resource(struct cli *cli, const char *words, const char **ret_name
 
 /* Read without reporting an error, for details in another report. NULL: no answer. */
 const struct value *cli_read_quietly(struct cli *cli, const char *method, const char *name);
+/* Make the read `call` likewise, with `stale` if --stale is given, and release it. */
+const struct value *cli_call_quietly(struct cli *cli, struct call *call);
+/* Read likewise the events of the command `index` and of all later ones: an array, or NULL. */
+const struct value *cli_read_events_quietly(struct cli *cli, uint64_t index);
 
 /* Say on standard error how old the answer to a command with --stale is, unless there is a
  * majority. */

@@ -274,6 +274,45 @@ static const char *text_look(const struct wait *w, struct arena *a, const struct
                         failed != NULL ? failed : "");
 }
 
+static bool has_resource(const struct value *group, const struct value *event)
+{
+    const struct value *resources = value_get_array(group, "resources");
+
+    for (uint32_t i = 0; resources != NULL && i < resources->len; i++)
+        if (value_number(&resources->items[i], "id") == value_number(event, "id"))
+            return true;
+    return false;
+}
+
+/* Find the event of the first failure in `group` since the operation began; NULL: none is known. A
+ * resource that runs again no longer says how it failed. */
+static const struct value *find_past_failure(const struct wait *w, const struct value *group)
+{
+    const struct value *events = cli_read_events_quietly(w->cli, w->operation);
+
+    for (uint32_t i = 0; events != NULL && i < events->len; i++) {
+        const struct value *e = &events->items[i];
+
+        if (value_is_str(value_get(e, "object"), "resource") && has_resource(group, e) &&
+            value_is_str(value_get(e, "to"), "Failed") &&
+            !value_is_str(value_get(e, "from"), "Failed"))
+            return e;
+    }
+    return NULL;
+}
+
+/* "resource db failed on n2: disk is gone", without the code: the report ends with its own. */
+static const char *text_past_failure(struct arena *a, const struct value *event)
+{
+    const char *text = text_field(a, event, "text");
+    uint32_t code = ERROR_RESOURCE_FAILED;
+
+    value_get_u32(event, "code", &code);
+    return arena_printf(a, "resource %s failed on %s: %s", text_field(a, event, "name"),
+                        text_field(a, event, "node"),
+                        text_is_known(text) ? text : error_text(code));
+}
+
 /* Report that the operation ended otherwise than asked for. */
 static int end_badly(const struct wait *w, struct arena *a, const struct value *object)
 {
@@ -282,7 +321,8 @@ static int end_badly(const struct wait *w, struct arena *a, const struct value *
     const char *failures = list_failures(a, object, &code);
     const char *asked = change->want[0] == '\0' ? "moved" : change->want;
     const struct value *resources = value_get_array(object, "resources");
-    const char *message;
+    const char *message, *look = text_look(w, a, object);
+    const struct value *past;
 
     if (resources != NULL && resources->len == 0 && strcmp(change->want, "Online") == 0)
         failures = "it has no resources";
@@ -290,14 +330,18 @@ static int end_badly(const struct wait *w, struct arena *a, const struct value *
         failures = text_failure(a, object);
         value_get_u32(object, "code", &code);
     }
+    if (failures[0] == '\0' && (past = find_past_failure(w, object)) != NULL) {
+        failures = text_past_failure(a, past);
+        look = arena_printf(a, "%s; holdfast resource logs %s --node %s", look,
+                            text_field(a, past, "name"), text_field(a, past, "node"));
+    }
     if (change->owner != NULL)
         asked = arena_printf(a, "%s%son %s", change->want, change->want[0] == '\0' ? "" : " ",
                              change->owner);
     message = arena_printf(a, "%s on %s after %s, not %s%s%s", text_field(a, object, "state"),
                            text_field(a, object, "owner"), wait_elapsed(w, a), asked,
                            failures[0] == '\0' ? "" : ": ", failures);
-    cli_report(w->cli, w->about, code == 0 ? ERROR_RESOURCE_FAILED : code, message,
-               text_look(w, a, object));
+    cli_report(w->cli, w->about, code == 0 ? ERROR_RESOURCE_FAILED : code, message, look);
     return CLI_FAILED;
 }
 

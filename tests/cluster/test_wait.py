@@ -167,3 +167,17 @@ def test_why_names_the_resource_that_was_taken_offline():
         c.cli("n1", "resource", "offline", "ip", "--wait")
         for name in ("g", "ip"):
             assert "`holdfast resource online ip` ends it" in c.cli("n1", "why", name).stdout
+
+
+def test_a_move_that_came_back_names_the_failure_at_its_target():
+    with Cluster(count=2) as c:
+        make(c, "g", "[ $HOLDFAST_NODE = n1 ] || exit 3; exec sleep 1000",
+             "ReadyCommand=[ $HOLDFAST_NODE = n1 ]")
+        c.cli("n1", "group", "online", "g", "--node", "n1", "--wait")
+        move = ("group", "move", "g", "--to", "n2", "--return-on-error", "--wait")
+        done = c.cli("n1", *move, check=False)
+        assert done.returncode == 1 and "group g: Online on n1" in done.stderr, done
+        assert "not on n2: resource g-r failed on n2: " in done.stderr, done
+        assert "status 3" in done.stderr and "(5038 " in done.stderr, done
+        assert "holdfast resource logs g-r --node n2" in done.stderr, done
+        assert "ReadyCommand" not in done.stderr.partition("try:")[2], done
