@@ -165,6 +165,9 @@ struct change {
     /* Get words instead of `done`, if the answer to the command at `index` leaves open what has
      * happened. May be NULL. */
     const char *(*find_done)(struct cli *cli, const struct change *change, uint64_t index);
+    /* Print warnings about an operation that has begun or is queued; not called with --json. May be
+     * NULL. */
+    void (*warn)(struct cli *cli);
     /* For --wait; `want` NULL: there is nothing to wait for. */
     const char *want;   /* The state to wait for; "": any but Failed. */
     const char *owner;  /* The owner to wait for, or NULL. */

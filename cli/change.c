@@ -114,6 +114,8 @@ int cli_change(struct cli *cli, struct call *call, int status, const struct chan
         return status;
     value_get_u32(answer, "code", &code);
     value_get_uint(answer, "index", &operation);
+    if (change->warn != NULL && code != 0 && !cli_has(cli, OPTION_JSON))
+        change->warn(cli);
     if (cli_has(cli, OPTION_WAIT) && change->want != NULL)
         return cli_wait(cli, change, operation, begun_ms);
     if (change->quiet)

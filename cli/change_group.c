@@ -137,6 +137,27 @@ static const char *find_moved(struct cli *cli, const struct change *change, uint
                           : change->done;
 }
 
+/* Warn of the first resource whose failure at the target --return-on-error will hardly see: it is
+ * Online as soon as it is started, and with that the move is over. */
+static void tell_unready(struct cli *cli)
+{
+    const struct value *group = cli_read_quietly(cli, "group.get", cli->operand);
+    const struct value *resources = value_get_array(group, "resources");
+
+    for (uint32_t i = 0; resources != NULL && i < resources->len; i++) {
+        bool tells_ready = true;
+
+        value_get_bool(&resources->items[i], "tells_ready", &tells_ready);
+        if (tells_ready)
+            continue;
+        fprintf(cli->io->err,
+                "! --return-on-error sees only failures before the group is Online, and %s is "
+                "Online as soon as it is started: give it a ReadyCommand\n",
+                text_field(&cli->arena, &resources->items[i], "name"));
+        return;
+    }
+}
+
 int run_group_move(struct cli *cli)
 {
     const char *to = cli->options[OPTION_TO];
@@ -146,6 +167,7 @@ int run_group_move(struct cli *cli)
         .doing = to == NULL ? "moving" : arena_printf(&cli->arena, "moving to %s", to),
         .done = to == NULL ? "moved" : arena_printf(&cli->arena, "moved to %s", to),
         .find_done = find_moved,
+        .warn = cli_has(cli, OPTION_RETURN_ON_ERROR) ? tell_unready : NULL,
         .want = "",
         .owner = to};
     struct call call;

@@ -50,8 +50,9 @@ const struct option_spec option_specs[OPTION_COUNT] = {
     [OPTION_QUEUE] = {"queue", NULL, "if it cannot be done now, as soon as it can", WORD_NONE,
                       false},
     [OPTION_RETURN_ON_ERROR] = {"return-on-error", NULL,
-                                "if it fails there, move it back to where it was", WORD_NONE,
-                                false},
+                                "if it fails there before it is Online, move it back; a process "
+                                "needs a ReadyCommand for that",
+                                WORD_NONE, false},
     [OPTION_HIGH_PRIORITY] = {"high-priority", NULL, "before all others in the queue", WORD_NONE,
                               false},
     [OPTION_IGNORE_AFFINITY] = {"ignore-affinity", NULL,

@@ -180,4 +180,16 @@ def test_a_move_that_came_back_names_the_failure_at_its_target():
         assert "not on n2: resource g-r failed on n2: " in done.stderr, done
         assert "status 3" in done.stderr and "(5038 " in done.stderr, done
         assert "holdfast resource logs g-r --node n2" in done.stderr, done
-        assert "ReadyCommand" not in done.stderr.partition("try:")[2], done
+        assert "give it a ReadyCommand" not in done.stderr, done
+
+
+def test_return_on_error_warns_of_a_process_that_cannot_tell_when_it_is_ready():
+    with Cluster(count=2) as c:
+        make(c, "g", "exec sleep 1000")
+        c.cli("n1", "group", "online", "g", "--node", "n1", "--wait")
+        move = ("group", "move", "g", "--wait")
+        said = c.cli("n1", *move, "--return-on-error").stderr
+        assert "g-r is Online as soon as it is started: give it a ReadyCommand" in said, said
+        assert c.cli("n1", *move, "--return-on-error", "--json").stderr == ""
+        assert c.cli("n1", *move).stderr == ""
+        assert "needs a ReadyCommand" in c.cli("n1", "group", "move", "--help").stdout
