@@ -7,6 +7,7 @@
 #include "base/error.h"
 #include "base/text.h"
 #include "cli/call.h"
+#include "cli/obstacles.h"
 #include "cli/output.h"
 #include "cli/suggest.h"
 
@@ -102,15 +103,25 @@ static const char *advice_if_refused(struct cli *cli, const struct call_outcome 
     }
 }
 
+static void tell_refusal(struct cli *cli, const char *about, const struct call_outcome *o)
+{
+    struct arena *a = &cli->arena;
+    const char *text, *advice;
+
+    if (cli->quiet || !obstacles_explain(cli, o->code, o->message, &text, &advice)) {
+        text = arena_printf(a, "%s%s", refusal_text(a, about, o),
+                            suggest_after(cli, about, o->code, o->message));
+        advice = advice_if_refused(cli, o);
+    }
+    cli_report(cli, about, o->code, text, advice);
+}
+
 int exit_status_tell(struct cli *cli, const char *about, const struct call_outcome *o)
 {
     struct arena *a = &cli->arena;
 
     if (o->from_node) {
-        cli_report(cli, about, o->code,
-                   arena_printf(a, "%s%s", refusal_text(a, about, o),
-                                suggest_after(cli, about, o->code, o->message)),
-                   advice_if_refused(cli, o));
+        tell_refusal(cli, about, o);
         return o->code == ERROR_TIMEOUT ? CLI_TIMED_OUT : CLI_FAILED;
     }
     if (o->maybe_done || o->code == ERROR_TIMEOUT) {

@@ -4,6 +4,7 @@
 
 #include "base/error.h"
 #include "cli/call.h"
+#include "cli/obstacles.h"
 #include "cli/output.h"
 #include "cli/suggest.h"
 
@@ -43,7 +44,12 @@ static void show_reply(struct cli *cli, struct arena *a, const struct value *rep
     const char *detail = text_field(a, reply, "detail");
     bool has_detail = strcmp(detail, "-") != 0;
     FILE *out = cli->io->out;
+    const char *text, *advice;
 
+    if (obstacles_explain(cli, code, detail, &text, &advice)) {
+        fprintf(out, "it would be refused: %s (%u %s)\n", text, code, text_field(a, reply, "name"));
+        return;
+    }
     if (code == ERROR_CLUSTER_GROUP_QUEUED)
         fputs("it would be queued", out);
     else

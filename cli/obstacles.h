@@ -1,0 +1,17 @@
+/* Obstacles: why the other nodes cannot take a group now.
+ *
+ * The cluster records its candidates when it places a group, but not when it refuses a move or
+ * gives up a drain. So these functions read the present state and rehearse moves. They report no
+ * errors; their texts live as long as the run. */
+#ifndef HOLDFAST_CLI_OBSTACLES_H
+#define HOLDFAST_CLI_OBSTACLES_H
+
+#include "cli/cli.h"
+
+/* Explain a refusal whose `message` says that no other node can take a group, or the groups of the
+ * node on the command line. *ret_text: "no other node can take web: n1 is paused; n2 is down".
+ * Returns false for any other refusal. */
+bool obstacles_explain(struct cli *cli, uint32_t code, const char *message, const char **ret_text,
+                       const char **ret_advice);
+
+#endif
