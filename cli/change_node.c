@@ -6,6 +6,7 @@
 #include "base/error.h"
 #include "base/text.h"
 #include "cli/call.h"
+#include "cli/obstacles.h"
 #include "cli/output.h"
 
 enum { POLL_MS = 75 };
@@ -77,6 +78,30 @@ static int read_drain(struct drain *d)
     return status;
 }
 
+/* Get why a failed drain has left its first group behind: "; web stays: n2 is paused", or "". */
+static const char *text_staying(const struct drain *d)
+{
+    struct cli *cli = d->cli;
+    const struct value *groups;
+    struct call call;
+
+    if (!value_is_str(value_get(d->node, "drain"), "failed"))
+        return "";
+    call_init(&call, "why.get", false);
+    call_str(&call, "name", cli->operand);
+    call_str(&call, "kind", "node");
+    groups = value_get_array(cli_call_quietly(cli, &call), "groups");
+    for (uint32_t i = 0; groups != NULL && i < groups->len; i++) {
+        const char *name = text_field(&cli->arena, &groups->items[i], "name"), *text, *remedy;
+
+        if (!is_elsewhere(d, &groups->items[i]))
+            return obstacles_of_drain(cli, name, &text, &remedy)
+                       ? arena_printf(&cli->arena, "; %s stays: %s", name, text)
+                       : "";
+    }
+    return "";
+}
+
 static int drain_ended(const struct drain *d)
 {
     struct cli *cli = d->cli;
@@ -86,8 +111,8 @@ static int drain_ended(const struct drain *d)
 
     if (strcmp(drain, "completed") != 0) {
         cli_report(cli, d->about, ERROR_OPERATION_ABORTED,
-                   arena_printf(a, "the drain ended after %s: %s; it owns %s", elapsed, drain,
-                                text_group_count(a, d->node)),
+                   arena_printf(a, "the drain ended after %s: %s; it owns %s%s", elapsed, drain,
+                                text_group_count(a, d->node), text_staying(d)),
                    arena_printf(a, "holdfast why %s", cli->operand));
         return CLI_FAILED;
     }

@@ -194,3 +194,32 @@ bool obstacles_explain(struct cli *cli, uint32_t code, const char *message, cons
     *ret_advice = remedies != NULL ? remedies : "holdfast cluster status";
     return true;
 }
+
+/* Get what holds a group in a drain with --remain, whatever the other nodes could do: "app is
+ * locked; ", or "". */
+static const char *text_held(struct arena *a, const struct value *group)
+{
+    const struct value *resources = value_get_array(group, "resources");
+    const struct value *placed = value_get_map(value_get_map(group, "placement"), "why");
+
+    for (uint32_t i = 0; resources != NULL && i < resources->len; i++)
+        if (value_is_true(&resources->items[i], "locked"))
+            return arena_printf(a, "%s is locked; ", text_field(a, &resources->items[i], "name"));
+    return value_is_str(value_get(placed, "cause"), "returned")
+               ? "its last move failed, and it came back; "
+               : "";
+}
+
+bool obstacles_of_drain(struct cli *cli, const char *name, const char **ret_text,
+                        const char **ret_remedy)
+{
+    struct arena *a = &cli->arena;
+    const struct value *group = cli_read_quietly(cli, "group.get", name);
+    struct obstacles all;
+
+    if (group == NULL || !find_all(cli, group, text_field(a, group, "owner"), &all))
+        return false;
+    *ret_text = arena_printf(a, "%s%s", text_held(a, group), list_texts(a, &all));
+    *ret_remedy = list_remedies(a, &all);
+    return true;
+}

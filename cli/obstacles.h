@@ -14,4 +14,10 @@
 bool obstacles_explain(struct cli *cli, uint32_t code, const char *message, const char **ret_text,
                        const char **ret_advice);
 
+/* Get why the group called `name` stays on a node whose drain has failed: "n1 is paused; n2 has not
+ * enough room". *ret_remedy is NULL if none is known. Returns false if the cluster does not
+ * answer. */
+bool obstacles_of_drain(struct cli *cli, const char *name, const char **ret_text,
+                        const char **ret_remedy);
+
 #endif

@@ -112,6 +112,7 @@ static void tell_place(const struct story *s)
         show_candidates(s->cli, s->a, candidates, "    ");
     }
     tell_nowhere(s);
+    why_tell_staying(s, node, text_field(s->a, s->group, "name"));
 }
 
 /* Tell about the resource that was asked for. */

@@ -1,5 +1,5 @@
 /* The parts of `holdfast why`, which tells in sentences why a group, resource or node is where it
- * is and does what it does. All of it is in the node's answer; nothing is judged here.
+ * is and does what it does. Nearly all of it is in the node's answer; nothing is judged here.
  *
  * why.c tells of the group, and calls the other parts. Only why*.c include this file. */
 #ifndef HOLDFAST_CLI_WHY_H
@@ -60,5 +60,7 @@ void why_tell_node(const struct story *s);
 void why_tell_trouble(const struct story *s, const struct value *node);
 void why_tell_lapse(const struct story *s, const struct value *node);
 void why_tell_exposed(const struct story *s, const struct value *node);
+/* Tell why the group called `group` stays on `node`, if the drain of that node has failed. */
+void why_tell_staying(const struct story *s, const struct value *node, const char *group);
 
 #endif

@@ -5,6 +5,7 @@
 
 #include "base/text.h"
 #include "cli/call.h"
+#include "cli/obstacles.h"
 #include "cli/output.h"
 
 /* "  n1 reports now: its disk is full: ..." */
@@ -139,6 +140,41 @@ static void tell_node_groups(const struct story *s)
     table_release(&t);
 }
 
+static bool drain_has_failed(const struct story *s, const struct value *node)
+{
+    return value_is_str(value_get(node, "drain"), "failed") && !story_is_past(s);
+}
+
+void why_tell_staying(const struct story *s, const struct value *node, const char *group)
+{
+    const char *text, *remedy;
+
+    if (!drain_has_failed(s, node) || !obstacles_of_drain(s->cli, group, &text, &remedy))
+        return;
+    fprintf(s->out, "\nThe drain of %s has left %s there. As things are now: %s.\n",
+            text_field(s->a, node, "name"), group, text);
+    if (remedy != NULL)
+        fprintf(s->out, "  What helps: %s; then drain again.\n", remedy);
+}
+
+/* Tell why groups stay after a failed drain. Only the first few: each takes several calls. */
+static void tell_staying_groups(const struct story *s, const struct value *node)
+{
+    enum { TOLD_MAX = 5 };
+    const struct value *groups = value_get_array(s->answer, "groups");
+    const char *name = text_field(s->a, node, "name");
+    unsigned count = 0;
+
+    if (groups == NULL || !drain_has_failed(s, node))
+        return;
+    for (uint32_t i = 0; i < groups->len; i++)
+        if (name_equal(text_field(s->a, &groups->items[i], "owner"), name) && ++count <= TOLD_MAX)
+            why_tell_staying(s, node, text_field(s->a, &groups->items[i], "name"));
+    if (count > TOLD_MAX)
+        fprintf(s->out, "\nIt has left %u more: `holdfast why GROUP` tells of each.\n",
+                count - TOLD_MAX);
+}
+
 void why_tell_node(const struct story *s)
 {
     const struct value *node = value_get_map(s->answer, "node");
@@ -156,4 +192,5 @@ void why_tell_node(const struct story *s)
     }
     tell_node_status(s, node);
     tell_node_groups(s);
+    tell_staying_groups(s, node);
 }

@@ -40,3 +40,35 @@ def test_a_refusal_names_the_other_nodes_and_not_this_one_as_down():
 def test_the_only_node_cannot_be_drained():
     with Cluster(1) as c:
         assert "there is no other node" in refused(c, "node", "pause", "n1", "--drain")
+
+
+def test_a_failed_drain_tells_the_obstacle_of_each_node():
+    with Cluster(3) as c:
+        c.cli("n1", "cluster", "set", "ClusterEnforcedAntiAffinity=1")
+        make(c, "AntiAffinityClassNames=apart")
+        c.cli("n1", "group", "create", "h", "AntiAffinityClassNames=apart")
+        c.cli("n1", "resource", "create", "h/other", "--type", "dummy")
+        c.cli("n1", "group", "online", "h", "--node", "n3", "--wait")
+        c.cli("n1", "resource", "owners", "app", "set", "n1", "n3")
+        said = refused(c, "node", "pause", "n1", "--drain", "--wait")
+        whys = [c.cli("n1", "why", name).stdout for name in ("n1", "g")]
+        for text in (said, *whys):
+            assert "n2 is no possible owner of app" in text, text
+            assert "n3 has a group that it must not be together with" in text, text
+        assert all("`holdfast resource owners app add n2`" in text for text in whys), whys
+
+        c.cli("n1", "resource", "owners", "app", "add", "n2")
+        assert "n2 could take it now" in c.cli("n1", "why", "n1").stdout
+        c.cli("n1", "node", "pause", "n1", "--drain", "--wait")
+        assert "has left" not in c.cli("n1", "why", "n1").stdout
+
+
+def test_a_failed_drain_tells_of_a_group_that_came_back():
+    with Cluster(2) as c:
+        c.cli("n1", "group", "create", "g")
+        c.cli("n1", "resource", "create", "g/app", "--type", "process",
+              "CommandLine=[ $HOLDFAST_NODE = n1 ] && exec sleep 1000",
+              "ReadyCommand=[ $HOLDFAST_NODE = n1 ]")
+        c.cli("n1", "group", "online", "g", "--node", "n1", "--wait")
+        said = refused(c, "node", "pause", "n1", "--drain", "--remain", "--wait")
+        assert "g stays: its last move failed, and it came back" in said, said
