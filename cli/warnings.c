@@ -113,11 +113,18 @@ static void find_departures(const struct finder *f, const struct value *node, co
             "find out why; if that is on purpose, `holdfast cluster set QuarantineThreshold=0`");
 }
 
-/* Warn if fencing has failed and the node's groups wait for it, or if the node must be fenced but
- * has no fence device. */
+static bool is_down(const struct value *node)
+{
+    return value_is_str(value_get(node, "state"), "Down");
+}
+
+/* Warn if fencing has failed, or if the node must be fenced but has no fence device. A node that is
+ * up keeps its failed fencing after the device is mended, so that warning is not urgent. */
 static void find_fencing(const struct finder *f, const struct value *node, const char *name)
 {
-    if (value_is_true(node, "awaits_fencing") && value_is_str(value_get(node, "fencing"), "failed"))
+    bool failed = value_is_str(value_get(node, "fencing"), "failed");
+
+    if (failed && value_is_true(node, "awaits_fencing"))
         add(f, STYLE_BAD,
             arena_printf(f->a, "node %s could not be fenced, and its groups wait for that", name),
             arena_printf(f->a, "see that it is off, then `holdfast fence confirm %s`", name));
@@ -128,11 +135,12 @@ static void find_fencing(const struct finder *f, const struct value *node, const
                          "node %s has no fence device, and must be fenced before its groups go on",
                          name),
             arena_printf(f->a, "`holdfast fence level %s 1 DEVICE`", name));
-}
-
-static bool is_down(const struct value *node)
-{
-    return value_is_str(value_get(node, "state"), "Down");
+    else if (failed && value_is_true(node, "fenceable"))
+        add(f, is_down(node) ? STYLE_BAD : STYLE_BUSY,
+            arena_printf(f->a, "node %s could not be fenced%s", name,
+                         is_down(node) ? ", and its groups do not wait for that" : ""),
+            arena_printf(f->a, "`holdfast why %s`; `holdfast fence test %s` asks its devices", name,
+                         name));
 }
 
 /* Returns whether the node has to join anew, because its data is lost or from a former epoch:

@@ -82,6 +82,57 @@ void why_tell_exposed(const struct story *s, const struct value *node)
             text_field(s->a, node, "name"), exposed);
 }
 
+/* Get a line for each thing that went wrong in the node's last fencing, as far as its events are
+ * kept: "  a level of its fence devices failed: pdu: off: timeout\n". */
+static const char *fencing_failures(const struct story *s, const struct value *node)
+{
+    const struct value *events = cli_read_events_quietly(s->cli, 0);
+    const char *lines = "";
+
+    for (uint32_t i = 0; events != NULL && i < events->len; i++) {
+        const struct value *e = &events->items[i], *cause = value_get(e, "cause");
+        const char *text = text_field(s->a, e, "text");
+
+        if (!value_is_str(value_get(e, "object"), "node") ||
+            value_number(e, "id") != value_number(node, "id"))
+            continue;
+        if (value_is_str(cause, "fencing-begun") || value_is_str(cause, "node-up"))
+            lines = "";
+        else if (value_is_str(cause, "fencing-failed"))
+            lines = arena_printf(s->a, "%s  %s\n", lines, text);
+        else if (value_is_str(cause, "fencing-level-failed") ||
+                 value_is_str(cause, "power-on-failed"))
+            lines =
+                arena_printf(s->a, "%s  %s: %s\n", lines, text_field(s->a, e, "cause_text"), text);
+    }
+    return lines;
+}
+
+static void tell_fencing_failed(const struct story *s, const struct value *node)
+{
+    const char *name = text_field(s->a, node, "name");
+
+    if (value_is_true(node, "awaits_fencing"))
+        fprintf(s->out,
+                "  Its groups wait: see that it is off, then `holdfast fence confirm %s`.\n", name);
+    else if (value_is_str(value_get(node, "state"), "Down"))
+        fputs("  Its groups do not wait for that, since FencingRequired is off.\n", s->out);
+    if (value_is_true(node, "fenceable"))
+        fprintf(s->out, "  `holdfast fence test %s` asks its devices.\n", name);
+}
+
+static void tell_fencing(const struct story *s, const struct value *node)
+{
+    const struct value *why = value_get_map(node, "fencing_why");
+
+    if (why == NULL)
+        return;
+    fprintf(s->out, "\nFencing: %s,\n  %s.\n%s", text_field(s->a, why, "cause_text"),
+            text_command(s->a, why), fencing_failures(s, node));
+    if (value_is_str(value_get(node, "fencing"), "failed"))
+        tell_fencing_failed(s, node);
+}
+
 static void tell_node_status(const struct story *s, const struct value *node)
 {
     const struct value *status = value_get_array(node, "status");
@@ -191,6 +242,7 @@ void why_tell_node(const struct story *s)
         why_tell_lapse(s, node);
     }
     tell_node_status(s, node);
+    tell_fencing(s, node);
     tell_node_groups(s);
     tell_staying_groups(s, node);
 }

@@ -112,6 +112,24 @@ def test_frozen_owner_is_switched_off_by_the_level_that_can():
             assert SECRET not in pathlib.Path(log).read_text(errors="replace")
 
 
+def test_fencing_that_fails_is_told_though_nothing_waits_for_it():
+    with Cluster(3) as cluster:
+        lost, asked = a_follower(cluster), cluster.leader()
+        client = Client(cluster, first=asked)
+        make_devices(cluster, client, broken={"fail": "1000"})
+        assert client.change("fence.level", name=lost, level=1, devices=["broken"]) == 0
+        cluster.script("kill", lost)
+        wait_for(lambda: fencing_of(client, lost) == "failed"
+                 and client.ask("node.get", name=lost)["state"] == "Down")
+        warnings = cluster.json(asked, "cluster", "status")["warnings"]
+        assert any(w["urgent"] and f"node {lost} could not be fenced" in w["text"]
+                   and f"fence test {lost}" in w["remedy"] for w in warnings), warnings
+        why = cluster.cli(asked, "why", lost).stdout
+        assert f"Fencing: {lost} could not be switched off" in why, why
+        assert "broken: off: failed: the outlet does not answer" in why, why
+        assert "FencingRequired is off" in why, why
+
+
 def test_required_fencing_that_fails_waits_for_a_human():
     with Cluster(3) as cluster:
         owner = a_follower(cluster)
