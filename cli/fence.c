@@ -199,6 +199,25 @@ int run_fence_list(struct cli *cli)
     return CLI_DONE;
 }
 
+static bool has_answered(const struct value *row)
+{
+    return value_is_str(value_get(row, "result"), "on") ||
+           value_is_str(value_get(row, "result"), "off");
+}
+
+/* "level 1, pdu: failed, connection refused" */
+static void show_tested(struct cli *cli, const struct value *row)
+{
+    struct arena *a = &cli->arena;
+    const char *text = text_field(a, row, "text");
+
+    if (!text_is_known(text))
+        text = has_answered(row) ? "" : "and its agent wrote nothing";
+    fprintf(cli->io->out, "level %s, %s: %s%s%s\n", text_field(a, row, "level"),
+            text_field(a, row, "device"), text_field(a, row, "result"), text[0] != '\0' ? ", " : "",
+            text);
+}
+
 int run_fence_test(struct cli *cli)
 {
     const char *about = arena_printf(&cli->arena, "node %s", cli->operand);
@@ -215,8 +234,7 @@ int run_fence_test(struct cli *cli)
         return status;
     fine = rows->len > 0;
     for (uint32_t i = 0; i < rows->len; i++)
-        fine &= value_is_str(value_get(&rows->items[i], "result"), "on") ||
-                value_is_str(value_get(&rows->items[i], "result"), "off");
+        fine &= has_answered(&rows->items[i]);
     if (cli_has(cli, OPTION_JSON)) {
         json_print_value(cli, rows);
         return fine ? CLI_DONE : CLI_FAILED;
@@ -226,10 +244,12 @@ int run_fence_test(struct cli *cli)
                 "%s has no fence devices: `holdfast fence level %s 1 DEVICE` sets one\n", about,
                 cli->operand);
     for (uint32_t i = 0; i < rows->len; i++)
-        fprintf(cli->io->out, "level %s, %s: %s, %s\n",
-                text_field(&cli->arena, &rows->items[i], "level"),
-                text_field(&cli->arena, &rows->items[i], "device"),
-                text_field(&cli->arena, &rows->items[i], "result"),
-                text_field(&cli->arena, &rows->items[i], "text"));
+        show_tested(cli, &rows->items[i]);
+    if (rows->len > 0 && !fine) {
+        fflush(cli->io->out); /* The advice comes after the rows, also in a shared pipe. */
+        fputs("  try: check the parameters in `holdfast fence list`; run the agent by hand, with "
+              "them and action=status as lines on its input: it must exit with 0 (on) or 2 (off)\n",
+              cli->io->err);
+    }
     return fine ? CLI_DONE : CLI_FAILED;
 }

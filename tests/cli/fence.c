@@ -236,3 +236,23 @@ Test(fence, a_test_without_devices_has_not_passed)
     run_release(&r);
     fake_stop(f);
 }
+
+static void mute_devices(const struct fake_request *request, struct fake_answer *answer, void *data)
+{
+    (void)request;
+    (void)data;
+    answer->json = "[{\"level\":1,\"device\":\"a\",\"result\":\"failed\",\"text\":\"\"},"
+                   "{\"level\":2,\"device\":\"b\",\"result\":\"on\",\"text\":\"\"}]";
+}
+
+Test(fence, a_device_that_fails_without_a_word_gets_advice)
+{
+    struct fake *f = fake_start(mute_devices, NULL);
+    struct run r = RUN(f, "fence", "test", "n2");
+
+    cr_expect_eq(r.status, 1);
+    cr_expect_str_eq(r.out, "level 1, a: failed, and its agent wrote nothing\nlevel 2, b: on\n");
+    cr_expect(strstr(r.err, "  try: check the parameters in `holdfast fence list`"), "%s", r.err);
+    run_release(&r);
+    fake_stop(f);
+}
