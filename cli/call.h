@@ -195,6 +195,9 @@ int cli_change(struct cli *cli, struct call *call, int status, const struct chan
 int cli_read_logs(struct cli *cli, const char *resource, const char *node, unsigned lines,
                   const struct value *after, struct arena *a, const struct value **ret);
 
+/* How long --wait sees a service stay Online after a move, if it cannot tell when it is ready. */
+enum { MOVE_PROOF_MS = 1000 };
+
 /* Follow operation `operation` to its end. `begun_ms` by clock_boot_ms(). */
 int cli_wait(struct cli *cli, const struct change *change, uint64_t operation, uint64_t begun_ms);
 

@@ -21,6 +21,9 @@ struct drain {
     const struct value *node;
     /* The groups that the node owns or that have left it; NULL: not asked yet. */
     const struct value *left;
+    uint64_t changed; /* Index of the last change of a group that has left. */
+    uint64_t rest_ms; /* When all were first seen at rest after that change; 0: not yet. */
+    bool needs_proof; /* One of them has a service that cannot tell when it is ready. */
 };
 
 static bool is_elsewhere(const struct drain *d, const struct value *group)
@@ -53,6 +56,57 @@ static const struct value *find_on_its_way(const struct drain *d)
         if (is_elsewhere(d, &d->left->items[i]) && is_on_its_way(&d->left->items[i]))
             return &d->left->items[i];
     return NULL;
+}
+
+static bool has_left(const struct drain *d, const char *group)
+{
+    for (uint32_t i = 0; i < d->left->len; i++)
+        if (value_is_str(value_get(&d->left->items[i], "name"), group))
+            return is_elsewhere(d, &d->left->items[i]);
+    return false;
+}
+
+/* Returns whether a group that has left runs a service that cannot tell when it is ready. */
+static bool has_unready(const struct drain *d)
+{
+    struct list_call call = {.method = "resource.list", .detail = "state"};
+    const struct value *list;
+    bool quiet = d->cli->quiet;
+
+    d->cli->quiet = true;
+    int status = cli_read_list(d->cli, &call, &list);
+    d->cli->quiet = quiet;
+    for (uint32_t i = 0; status == CLI_DONE && i < list->len; i++) {
+        const struct value *r = &list->items[i];
+        const char *group;
+        bool tells_ready = true;
+
+        value_get_bool(r, "tells_ready", &tells_ready);
+        if (!tells_ready && !value_is_str(value_get(r, "state"), "Offline") &&
+            value_get_str(r, "group", SIZE_MAX, &group) && has_left(d, group))
+            return true;
+    }
+    return false;
+}
+
+/* Returns whether the groups that have left have stayed as they are for long enough, as after a
+ * single move (wait.c). Call it only while none is_on_its_way(). */
+static bool is_proved(struct drain *d)
+{
+    uint64_t now_ms = clock_boot_ms(), changed = 0;
+
+    for (uint32_t i = 0; d->left != NULL && i < d->left->len; i++) {
+        uint64_t index = value_number(value_get_map(&d->left->items[i], "why"), "index");
+
+        if (is_elsewhere(d, &d->left->items[i]) && index > changed)
+            changed = index;
+    }
+    if (d->rest_ms == 0 || changed != d->changed) {
+        d->changed = changed;
+        d->rest_ms = now_ms;
+        d->needs_proof = d->needs_proof || (changed != 0 && has_unready(d));
+    }
+    return !d->needs_proof || now_ms - d->rest_ms >= MOVE_PROOF_MS;
 }
 
 static int read_drain(struct drain *d)
@@ -107,7 +161,7 @@ static int drain_ended(const struct drain *d)
     struct cli *cli = d->cli;
     struct arena *a = &cli->arena;
     const char *drain = text_field(a, d->node, "drain");
-    const char *elapsed = text_duration(a, clock_boot_ms() - d->begun_ms);
+    const char *elapsed = text_duration(a, d->rest_ms - d->begun_ms);
 
     if (strcmp(drain, "completed") != 0) {
         cli_report(cli, d->about, ERROR_OPERATION_ABORTED,
@@ -155,12 +209,16 @@ static int wait_for_drain(struct cli *cli, const char *about, uint64_t begun_ms)
     int status;
 
     while ((status = read_drain(&d)) == CLI_DONE) {
-        if (!value_is_str(value_get(d.node, "drain"), "in-progress") &&
-            find_on_its_way(&d) == NULL) {
+        bool rests =
+            !value_is_str(value_get(d.node, "drain"), "in-progress") && find_on_its_way(&d) == NULL;
+        bool proved = rests && is_proved(&d);
+        bool late = cli->deadline_ms != 0 && clock_boot_ms() + POLL_MS >= cli->deadline_ms;
+
+        if (proved || (rests && late)) {
             status = drain_ended(&d);
             break;
         }
-        if (cli->deadline_ms != 0 && clock_boot_ms() + POLL_MS >= cli->deadline_ms) {
+        if (late) {
             status = drain_late(&d);
             break;
         }

@@ -14,7 +14,7 @@
 #include "cli/call.h"
 #include "cli/output.h"
 
-enum { POLL_MS = 75, START_PROOF_MS = 3000, MOVE_PROOF_MS = 1000, FAILURES_SHOWN = 4 };
+enum { POLL_MS = 75, START_PROOF_MS = 3000, FAILURES_SHOWN = 4 };
 
 struct wait {
     struct cli *cli;

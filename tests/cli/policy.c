@@ -124,6 +124,38 @@ static void drained(const struct fake_request *request, struct fake_answer *answ
         answer->json = looks[request->seen < 2 ? request->seen : 2];
 }
 
+#define LEFT_AT(state, index)                                                  \
+    "{\"groups\":[{\"name\":\"web\",\"state\":\"" state "\",\"owner\":\"n2\"," \
+    "\"why\":{\"index\":" index "}}]}"
+
+/* The same with a service that cannot tell when it is ready. */
+static void drained_unready(const struct fake_request *request, struct fake_answer *answer,
+                            void *data)
+{
+    drained(request, answer, data);
+    if (strcmp(request->method, "resource.list") == 0)
+        answer->json = "[{\"group\":\"web\",\"state\":\"Online\",\"tells_ready\":false}]";
+}
+
+Test(policy, a_service_that_was_only_started_has_to_stay_after_a_drain)
+{
+    const char *falls[] = {LEFT_AT("Online", "44"), LEFT_AT("Failed", "45"),
+                           LEFT_AT("Failed", "45")};
+    struct fake *f = fake_start(drained_unready, falls);
+    struct run r = RUN(f, "node", "pause", "n1", "--drain", "--wait");
+
+    cr_expect_eq(r.status, CLI_DONE, "the node is drained: %s", r.err);
+    cr_expect(strstr(r.out, "! group web is Failed on n2"), "%s", r.out);
+    run_release(&r);
+    fake_stop(f);
+
+    f = fake_start(drained, falls);
+    r = RUN(f, "node", "pause", "n1", "--drain", "--wait");
+    cr_expect_null(fake_seen(f, "why.get", 1), "other services need no proof");
+    run_release(&r);
+    fake_stop(f);
+}
+
 Test(policy, waiting_for_a_drain_ends_when_the_groups_have_started_elsewhere)
 {
     const char *start[] = {LEFT("Pending", "false"), LEFT("Failed", "true"),
