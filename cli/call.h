@@ -87,6 +87,10 @@ int cli_check_resource(struct cli *cli, const char *words, const char **ret_name
 
 /* Read without reporting an error, for details in another report. NULL: no answer. */
 const struct value *cli_read_quietly(struct cli *cli, const char *method, const char *name);
+/* Make the read `call` likewise, with `stale` if --stale is given, and release it. */
+const struct value *cli_call_quietly(struct cli *cli, struct call *call);
+/* Read likewise the events of the command `index` and of all later ones: an array, or NULL. */
+const struct value *cli_read_events_quietly(struct cli *cli, uint64_t index);
 
 /* Say on standard error how old the answer to a command with --stale is, unless there is a
  * majority. */
@@ -161,6 +165,9 @@ struct change {
     /* Get words instead of `done`, if the answer to the command at `index` leaves open what has
      * happened. May be NULL. */
     const char *(*find_done)(struct cli *cli, const struct change *change, uint64_t index);
+    /* Print warnings about an operation that has begun or is queued; not called with --json. May be
+     * NULL. */
+    void (*warn)(struct cli *cli);
     /* For --wait; `want` NULL: there is nothing to wait for. */
     const char *want;   /* The state to wait for; "": any but Failed. */
     const char *owner;  /* The owner to wait for, or NULL. */
@@ -187,6 +194,9 @@ int cli_change(struct cli *cli, struct call *call, int status, const struct chan
  * *ret has node, text and next. */
 int cli_read_logs(struct cli *cli, const char *resource, const char *node, unsigned lines,
                   const struct value *after, struct arena *a, const struct value **ret);
+
+/* How long --wait sees a service stay Online after a move, if it cannot tell when it is ready. */
+enum { MOVE_PROOF_MS = 1000 };
 
 /* Follow operation `operation` to its end. `begun_ms` by clock_boot_ms(). */
 int cli_wait(struct cli *cli, const struct change *change, uint64_t operation, uint64_t begun_ms);

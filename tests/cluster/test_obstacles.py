@@ -1,0 +1,74 @@
+"""If no other node can take a group, the command says of each node why not."""
+
+from harness import Cluster, wait_for
+
+
+def make(c, *properties):
+    c.cli("n1", "group", "create", "g", *properties)
+    c.cli("n1", "resource", "create", "g/app", "--type", "dummy")
+    c.cli("n1", "group", "online", "g", "--node", "n1", "--wait")
+
+
+def refused(c, *words):
+    done = c.cli("n1", *words, check=False)
+    assert done.returncode == 1, done
+    return done.stderr
+
+
+def test_a_refusal_names_the_other_nodes_and_not_this_one_as_down():
+    with Cluster(3) as c:
+        make(c)
+        for node in ("n2", "n3"):
+            c.cli("n1", "node", "pause", node)
+        for noun, words, code in (("node", ("pause", "n1", "--drain"), 5050),
+                                  ("group", ("move", "g"), 5005)):
+            said = refused(c, noun, *words)
+            assert "`holdfast node resume n2`" in said and "start holdfastd" not in said, said
+            for text in (said, c.cli("n1", "what-if", *words).stdout):
+                assert "n2 is paused" in text and "n3 is paused" in text, text
+                assert f"({code} " in text and "the node is" not in text, text
+
+        c.cli("n1", "resource", "owners", "app", "set", "n1", "n3")
+        c.script("stop", "n3")
+        wait_for(lambda: c.json("n1", "node", "show", "n3")["state"] == "Down")
+        said = refused(c, "group", "move", "g")
+        assert "n2 is no possible owner of app" in said and "n3 is down" in said, said
+        assert "start holdfastd on n3" in said and "resume" not in said, said
+        assert "the node is down" in refused(c, "node", "pause", "n3", "--drain")
+
+
+def test_the_only_node_cannot_be_drained():
+    with Cluster(1) as c:
+        assert "there is no other node" in refused(c, "node", "pause", "n1", "--drain")
+
+
+def test_a_failed_drain_tells_the_obstacle_of_each_node():
+    with Cluster(3) as c:
+        c.cli("n1", "cluster", "set", "ClusterEnforcedAntiAffinity=1")
+        make(c, "AntiAffinityClassNames=apart")
+        c.cli("n1", "group", "create", "h", "AntiAffinityClassNames=apart")
+        c.cli("n1", "resource", "create", "h/other", "--type", "dummy")
+        c.cli("n1", "group", "online", "h", "--node", "n3", "--wait")
+        c.cli("n1", "resource", "owners", "app", "set", "n1", "n3")
+        said = refused(c, "node", "pause", "n1", "--drain", "--wait")
+        whys = [c.cli("n1", "why", name).stdout for name in ("n1", "g")]
+        for text in (said, *whys):
+            assert "n2 is no possible owner of app" in text, text
+            assert "n3 has a group that it must not be together with" in text, text
+        assert all("`holdfast resource owners app add n2`" in text for text in whys), whys
+
+        c.cli("n1", "resource", "owners", "app", "add", "n2")
+        assert "n2 could take it now" in c.cli("n1", "why", "n1").stdout
+        c.cli("n1", "node", "pause", "n1", "--drain", "--wait")
+        assert "has left" not in c.cli("n1", "why", "n1").stdout
+
+
+def test_a_failed_drain_tells_of_a_group_that_came_back():
+    with Cluster(2) as c:
+        c.cli("n1", "group", "create", "g")
+        c.cli("n1", "resource", "create", "g/app", "--type", "process",
+              "CommandLine=[ $HOLDFAST_NODE = n1 ] && exec sleep 1000",
+              "ReadyCommand=[ $HOLDFAST_NODE = n1 ]")
+        c.cli("n1", "group", "online", "g", "--node", "n1", "--wait")
+        said = refused(c, "node", "pause", "n1", "--drain", "--remain", "--wait")
+        assert "g stays: its last move failed, and it came back" in said, said
