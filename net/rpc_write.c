@@ -120,7 +120,7 @@ void rpc_out_queued(struct rpc_conn *c)
     size_t waiting = c->out.len + c->writing.len;
 
     if (waiting > c->limits.out_bytes_max)
-        rpc_fault(c, "does not read: %zu bytes wait for it", waiting);
+        rpc_fault(c, "is not reading: %zu bytes are queued for it", waiting);
     else
         rpc_turn_schedule(c);
 }

@@ -166,8 +166,8 @@ static uint32_t device_arm(struct watchdog *w)
 
     w->held = false;
     if (errnum != 0) {
-        log_error("fence", "cannot arm the watchdog %s: %s; this node cannot end itself", w->device,
-                  strerror(errnum));
+        log_error("fence", "cannot arm the watchdog %s: %s; this node cannot reset itself",
+                  w->device, strerror(errnum));
         return error_from_errno(errnum);
     }
     errnum = device_set(w, TIMEOUT_S, latest_ms);

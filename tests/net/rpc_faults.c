@@ -182,7 +182,7 @@ Test(rpc_faults, a_peer_that_does_not_read_is_closed_at_the_limit)
         uv_run(&w.loop, UV_RUN_NOWAIT);
     }
     cr_assert_eq(w.far.closed, 1);
-    cr_assert_eq(world_logged(&w, "does not read"), 1);
+    cr_assert_eq(world_logged(&w, "is not reading"), 1);
     close(fd);
     bytes_release(&b);
     world_teardown(&w);
