@@ -22,7 +22,8 @@ static bool host_is_ipv6(const char *host)
     return inet_pton(AF_INET6, literal, &ignored) == 1;
 }
 
-/* True if `host` consists of what host names may have (RFC 1123, and the `_` that people use). */
+/* True if `host` has only characters that are allowed in host names: those of RFC 1123, and `_`,
+ * which people also use. */
 static bool host_is_name(const char *host)
 {
     size_t len = strlen(host);

@@ -12,8 +12,8 @@ struct address {
     uint16_t port;  /* 1-65535; 0 for a Unix socket. */
 };
 
-/* Parse `text`. Without a port, `port_default` is taken (0: a port is needed).
- * Returns 0 or ERROR_INVALID_PARAMETER; *ret is written only on success. */
+/* Parse `text`. If it has no port, use `port_default`; if that is 0, the port is required. Returns
+ * 0 or ERROR_INVALID_PARAMETER; *ret is written only on success. */
 uint32_t address_parse(const char *text, uint16_t port_default, struct address *ret);
 /* Parse the addresses of several nodes of one cluster, with commas between them. A node on the same
  * host as the one before it needs only its port: `10.0.0.1:7401,7402`. A Unix socket must be the

@@ -1,4 +1,4 @@
-/* A blocking MessagePack-RPC client: what libclusapi and the command use.
+/* A blocking MessagePack-RPC client, used by libclusapi and the `holdfast` command.
  *
  * No libuv. One call at a time per struct client; a client may be used from
  * any thread, but not from two at once. */
@@ -20,18 +20,17 @@ uint32_t client_open(const struct address *address, unsigned timeout_ms, struct 
                      char **ret_why);
 void client_close(struct client *c); /* NULL is fine. */
 
-/* Call and wait for the answer, at most `timeout_ms` (ERROR_TIMEOUT). `params`
- * as in rpc_call(). On 0, *ret_result lives in `a`. On an error that the server
- * sent, *ret_message (in `a`, "" if it sent none) is its text. After a time-out
- * or a broken connection (RPC_S_CALL_FAILED, 1726) the client is unusable and
- * only client_close() is allowed: whether the call took place is unknown, so a
- * changing call is repeated with the same client id and sequence. */
+/* Call and wait for the answer, at most `timeout_ms` (ERROR_TIMEOUT). `params` is as in rpc_call().
+ * On success, *ret_result lives in `a`. On an error that the server sent, *ret_message (in `a`, ""
+ * if it sent none) is its text. After a time-out or a broken connection (RPC_S_CALL_FAILED, 1726)
+ * the client is unusable and only client_close() is allowed. The call may or may not have taken
+ * effect, so repeat a call that changes something with the same client id and sequence. */
 uint32_t client_call(struct client *c, const char *method, const struct bytes *params,
                      unsigned timeout_ms, struct arena *a, const struct value **ret_result,
                      const char **ret_message);
 
-/* Get a notification from the server, if one is there within `timeout_ms`
- * (ERROR_TIMEOUT): for following events. */
+/* Wait at most `timeout_ms` for a notification from the server. Returns ERROR_TIMEOUT if none
+ * comes. Used to follow events. */
 uint32_t client_wait_notification(struct client *c, unsigned timeout_ms, struct arena *a,
                                   const char **ret_method, const struct value **ret_params);
 #endif

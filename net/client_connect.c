@@ -88,7 +88,7 @@ static uint32_t connect_unix(const char *path, uint64_t deadline_ms, int *ret_fd
     if (rc == 0)
         return ERROR_SUCCESS;
     bytes_printf(why, "%s", strerror(rc));
-    /* Tell a refused access from a server that cannot be reached. */
+    /* Distinguish denied access from a server that cannot be reached. */
     return rc == EACCES || rc == EPERM ? (uint32_t)ERROR_ACCESS_DENIED
                                        : (uint32_t)RPC_S_SERVER_UNAVAILABLE;
 }
@@ -116,8 +116,8 @@ static uint32_t connect_tcp(const struct address *address, uint64_t deadline_ms,
         return RPC_S_SERVER_UNAVAILABLE;
     }
     for (const struct addrinfo *ai = list; ai != NULL; ai = ai->ai_next) {
-        /* Give each address its share of the time, so that one that never answers does not keep the
-         * next one from being tried. */
+        /* Give each address its share of the time, so that the next address is still tried if one
+         * never answers. */
         unsigned share = (unsigned)client_time_left(deadline_ms) / list_length(ai);
         int rc = connect_one(ai->ai_addr, ai->ai_addrlen, clock_boot_ms() + share, ret_fd);
         char *text;

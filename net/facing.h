@@ -1,5 +1,5 @@
-/* Finds the address under which another machine reaches this one. No libuv. Any thread; all block
- * for at most `timeout_ms` to look a name up, and send nothing. */
+/* Finds the address at which another machine reaches this one. No libuv. Any thread. The functions
+ * block for at most `timeout_ms` to look a name up, and send nothing. */
 #ifndef HOLDFAST_NET_FACING_H
 #define HOLDFAST_NET_FACING_H
 

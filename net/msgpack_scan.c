@@ -74,8 +74,8 @@ static uint64_t outstanding(const struct msgpack_scan *scan)
     return items;
 }
 
-/* Take one item's header at `scan->position`, whose bytes are all there.
- * Returns false if the object breaks a bound. */
+/* Consume the header of the item at `scan->position`. All bytes of the header must have arrived.
+ * Returns false if the object exceeds a limit. */
 static bool item_take(struct msgpack_scan *scan, struct head head, uint64_t *items)
 {
     if (scan->depth > 0) {

@@ -1,15 +1,15 @@
 /* Repeats a call that changes the cluster until it is answered. The change is made only once.
  *
  * The cluster remembers an answer for as long as a copy of the call may still be applied, and no
- * longer (docs/api.md). So all copies carry the same time until which they may be applied; the
- * client asks a node for it before it sends the first one. A call that may have been applied is
- * repeated until that time, and not later: if there is no answer by then, its outcome stays
- * unknown. A call that was certainly not applied gets a new time, so the caller may repeat it for
- * as long as it likes, until there is a leader for instance.
+ * longer (docs/api.md). So all copies carry the same deadline, after which no node applies them.
+ * The client asks a node for this deadline before it sends the first copy. A call that may have
+ * been applied is repeated only until the deadline: if there is no answer by then, its outcome
+ * stays unknown. A call that was certainly not applied gets a new deadline, so the caller may
+ * repeat it for as long as it likes, for example until there is a leader.
  *
- * For each copy: once_ask(), call with `client`, `seq` and `until_ms`, once_note(). To repeat the
- * call after that answer, check once_is_over() first. To give it up, return the code of
- * once_give_up().
+ * For each copy, call once_ask(), send the call with `client`, `seq` and `until_ms`, and pass the
+ * result to once_note(). Before repeating the call, check once_is_over(). To give up, return the
+ * code of once_give_up().
  *
  * Used by libclusapi and the command. */
 #ifndef HOLDFAST_NET_ONCE_H
@@ -23,13 +23,13 @@
 struct once {
     uint64_t until_ms;   /* For the call's parameters; 0: leave it out, the node
                           * knows no such time. */
-    uint64_t give_up_ms; /* clock_boot_ms() from which no node applies a copy any more. */
+    uint64_t give_up_ms; /* No node applies a copy from this time (clock_boot_ms()). */
     bool uncertain;      /* A copy may have been applied. */
 };
 
-/* Ask the node that `c` is connected to for the time, unless the call must keep the one that it
- * has. Call this before each copy. Returns 0, or why the node gave no answer, with the
- * node's message in `a`, as client_call() does. */
+/* Ask the node that `c` is connected to for a new deadline. If a copy may have been applied, keep
+ * the old deadline instead. Call this before each copy. Returns 0, or why the node gave no answer,
+ * with the node's message in `a`, as client_call() does. */
 uint32_t once_ask(struct once *o, struct client *c, unsigned timeout_ms, struct arena *a,
                   const char **ret_message);
 
@@ -37,7 +37,7 @@ uint32_t once_ask(struct once *o, struct client *c, unsigned timeout_ms, struct 
 void once_note(struct once *o, uint32_t code);
 
 /* True if no later copy would be applied and the outcome of the earlier ones is unknown. `code` is
- * that of the last copy. */
+ * the result of the last copy. */
 bool once_is_over(const struct once *o, uint32_t code);
 
 /* Get the code to return for a call that ends without an answer: `code` if it was not applied, or

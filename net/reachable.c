@@ -50,7 +50,8 @@ static bool take(const struct ifaddrs *i, int family, struct reachable *ret)
            !address_is_loopback(&ret->address);
 }
 
-/* Add the addresses on the device of the default route if `best`, else all others. */
+/* If `best` is set, add the addresses on the device of the default route. Otherwise add all other
+ * addresses. */
 static unsigned add(const struct ifaddrs *all, int family, const char *default_device, bool best,
                     struct reachable *ret, unsigned max)
 {

@@ -16,12 +16,13 @@ struct reachable {
 };
 
 /* Fill `ret` with at most `max` addresses: those on the device of the default route first, the
- * others in the kernel's order. IPv6 addresses only if there are no others. Devices that are down
- * or unplugged, loopback and link-local addresses do not count. Returns how many there are. */
+ * others in the kernel's order. List IPv6 addresses only if there is no IPv4 address. Skip devices
+ * that are down or unplugged, and skip loopback and link-local addresses. Returns the number of
+ * addresses in `ret`. */
 unsigned reachable_list(struct reachable *ret, unsigned max);
 
-/* Get the device of the best default route in `table`, of the form of /proc/net/route;
- * "" if there is none. */
+/* Get the device of the best default route in `table`, or "" if there is none. `table` has the
+ * format of /proc/net/route. */
 void reachable_default_device(FILE *table, char ret[IF_NAMESIZE]);
 
 #endif

@@ -54,8 +54,8 @@ struct rpc_handlers {
                          void *data);
     /* The connection ended; `code` says why (0: the peer closed it in order; ERROR_INVALID_DATA:
      * the peer broke a rule). `c` is freed when this returns. All calls made over `c` have been
-     * answered with ERROR_CONNECTION_ABORTED by now, except calls made in response to that: they
-     * are answered later. Not called for a connection that rpc_detach() took. */
+     * answered with ERROR_CONNECTION_ABORTED by now, except new calls that the callbacks of those
+     * calls made: these are answered later. Not called for a connection that rpc_detach() took. */
     void (*closed)(struct rpc_conn *c, uint32_t code, void *data);
 };
 
@@ -88,30 +88,31 @@ struct rpc_dial_options {
     void *data;
     const struct rpc_limits *limits; /* NULL: defaults. */
     unsigned connect_timeout_ms;     /* 0: 2000. */
-    /* Limit for looking a name up; the time to connect begins after that. 0: both together have
-     * `connect_timeout_ms`. */
+    /* Limit for looking a name up; the time to connect begins after the look-up. If 0, the look-up
+     * and the connect share `connect_timeout_ms`. */
     unsigned lookup_timeout_ms;
     unsigned user_timeout_ms;
 };
-/* For callers that dial until they succeed: a resolver gives each dead name server 5 s. */
+/* A `lookup_timeout_ms` for callers that dial until they succeed. The limit is long because a
+ * resolver waits 5 s for each dead name server. */
 enum { RPC_LOOKUP_PATIENT_MS = 30000 };
 struct rpc_dial;
 typedef void (*rpc_dialed)(struct rpc_conn *c, uint32_t code, void *data);
 struct rpc_dial *rpc_dial(uv_loop_t *loop, const struct address *address,
                           const struct rpc_dial_options *options, rpc_dialed done);
-/* Give up connecting: `done` will not be called. Only before `done`. */
+/* Give up connecting: `done` will not be called. Allowed only before `done` has been called. */
 void rpc_dial_cancel(struct rpc_dial *d);
 
-/* Make a connection over `fd` (taken): one end of a socketpair, say. If `fd` is not a stream
- * socket, the loop calls closed() with an error. */
+/* Make a connection over `fd`, such as one end of a socketpair. The connection owns `fd`. If `fd`
+ * is not a stream socket, the loop calls closed() with an error. */
 struct rpc_conn *rpc_conn_from_fd(uv_loop_t *loop, int fd, const struct rpc_limits *limits,
                                   const struct rpc_handlers *handlers, void *data);
 
 /* Close; closed() follows with ERROR_OPERATION_ABORTED, from the loop. */
 void rpc_close(struct rpc_conn *c);
-/* Close once everything queued has been written: nothing more is read or
- * queued, requests still under way are dropped, and a peer that does not read or
- * does not close its side is given a few seconds. closed() follows as above. */
+/* Close once everything queued has been written. Nothing more is read or queued, and requests still
+ * under way are dropped. The peer has a few seconds to read the output and close its side. closed()
+ * follows as after rpc_close(). */
 void rpc_close_after_writes(struct rpc_conn *c);
 
 /* Get the peer's address as text, for logs. */
@@ -125,31 +126,31 @@ bool rpc_conn_is_local(const struct rpc_conn *c); /* Unix socket. */
 void rpc_conn_set_user(struct rpc_conn *c, void *user);
 void *rpc_conn_user(const struct rpc_conn *c);
 
-/* Call `method` with `params` (one encoded MessagePack object, copied; len 0
- * sends an empty map). `done` is called exactly once, never from inside this
- * function: `code` 0 with `result` (valid during the call), or the error's code
- * with `message` (may be ""), also when the connection ends
- * (ERROR_CONNECTION_ABORTED) or after `timeout_ms` (ERROR_TIMEOUT; 0: never). */
+/* Call `method` with `params` (one encoded MessagePack object, copied; len 0 sends an empty map).
+ * `done` is called exactly once, never from inside this function. On success it gets `code` 0 and
+ * `result`, which is valid until `done` returns. Otherwise it gets the error's code and `message`
+ * (may be ""). The code is ERROR_CONNECTION_ABORTED if the connection ends, and ERROR_TIMEOUT after
+ * `timeout_ms` (0: no limit). */
 typedef void (*rpc_done)(uint32_t code, const char *message, const struct value *result,
                          void *data);
 void rpc_call(struct rpc_conn *c, const char *method, const struct bytes *params,
               unsigned timeout_ms, rpc_done done, void *data);
 void rpc_notify(struct rpc_conn *c, const char *method, const struct bytes *params);
 
-/* Answer a request: with an encoded object (NULL: nil) or an error. `r` is
- * freed. Fine after the connection has ended: the answer is dropped. Instead of
- * a result larger than `out_bytes_max`, the peer gets ERROR_MORE_DATA. */
+/* Answer a request: with an encoded object (NULL: nil) or an error. `r` is freed. If the connection
+ * has already ended, the answer is dropped. If the result is larger than `out_bytes_max`, the peer
+ * gets ERROR_MORE_DATA instead. */
 void rpc_reply(struct rpc_request *r, const struct bytes *result);
 /* `message` may be NULL: the reply then has the text of the error table. */
 void rpc_reply_error(struct rpc_request *r, uint32_t code, const char *message);
 /* Get the connection that `r` came on; NULL once that has ended. */
 struct rpc_conn *rpc_request_conn(const struct rpc_request *r);
 
-/* Take the socket out of the connection: this stops reading, waits for queued writes, then calls
- * `done` with a stream that the caller owns (allocated with malloc; uv_close it, free it in the
- * close callback), or NULL if the connection ended first. `c` is freed, closed() is not called.
- * Bytes that the peer sent too early are an error of the peer: `done` gets NULL. Used for raft,
- * which speaks its own protocol after the handshake. */
+/* Take the socket out of the connection: stop reading, wait for queued writes, then call `done`
+ * with the stream, or with NULL if the connection ended first. The caller owns the stream, which
+ * was allocated with malloc: uv_close it, and free it in the close callback. `c` is freed, closed()
+ * is not called. If the peer has sent more bytes too early, it has broken a rule, and `done` gets
+ * NULL. Used for raft, which speaks its own protocol after the handshake. */
 void rpc_detach(struct rpc_conn *c, void (*done)(uv_stream_t *stream, void *data), void *data);
 
 #endif

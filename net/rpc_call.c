@@ -134,8 +134,8 @@ const char *rpc_call_answered(struct rpc_conn *c, const struct value *message)
     return NULL;
 }
 
-/* Answer a list of calls with `code`. They must be out of the table before, because their callbacks
- * may make calls and end the connection. */
+/* Answer a list of calls with `code`. Remove the calls from the table first, because their
+ * callbacks may make calls and end the connection. */
 static void calls_finish(struct call *first, uint32_t code)
 {
     while (first != NULL) {

@@ -63,9 +63,9 @@ static void conn_finish(struct rpc_conn *c)
         c->detached(stream, c->detached_data);
     else if (c->handlers->closed != NULL)
         c->handlers->closed(c, c->code, c->data);
-    /* Answer the calls that were made in response to the first ones' failure. They must wait until
-     * now: a caller that repeats each broken call would do so for ever before it has been told that
-     * the connection is gone. */
+    /* Answer the new calls that the callbacks of the aborted calls made. Do this only now that the
+     * caller knows that the connection is gone. Otherwise a caller that repeats each failed call
+     * would loop for ever. */
     rpc_calls_abort(c);
     conn_free(c);
 }
@@ -160,8 +160,8 @@ void rpc_detach(struct rpc_conn *c, void (*done)(uv_stream_t *stream, void *data
 }
 
 /* Shut our side of the stream, and wait for the peer to close. Closing now, with the peer's bytes
- * unread, would send a reset, and a reset makes the peer's kernel drop the answer that was to
- * arrive before the end. */
+ * unread, would send a reset, and a reset makes the peer's kernel drop the answer that we sent
+ * before closing. */
 static void conn_finish_writing(struct rpc_conn *c)
 {
     uv_os_fd_t fd;
@@ -213,9 +213,9 @@ static void on_timer(uv_timer_t *timer)
     rpc_timer_update(c);
 }
 
-/* Set the timer to the earliest deadline, but never to a later time than it has. A timer that fires
- * too early only runs on_timer() once more. So a call that is answered in time need not change the
- * timer. */
+/* Set the timer to the earliest deadline, but never postpone a timer that is already set. A timer
+ * that fires too early only runs on_timer() once more. So a call that is answered in time need not
+ * change the timer. */
 void rpc_timer_update(struct rpc_conn *c)
 {
     uint64_t now = uv_now(c->loop);
@@ -235,7 +235,7 @@ void rpc_timer_update(struct rpc_conn *c)
 
 uv_stream_t *rpc_stream_alloc(void)
 {
-    /* A block of its own, because rpc_detach() hands it to a caller that frees it. */
+    /* Allocate the stream separately, because rpc_detach() hands it to a caller that frees it. */
     return xcalloc(1, sizeof(uv_tcp_t) > sizeof(uv_pipe_t) ? sizeof(uv_tcp_t) : sizeof(uv_pipe_t));
 }
 

@@ -10,8 +10,8 @@
 
 #define CONNECT_TIMEOUT_MS 2000
 
-/* A name look-up and an attempt to connect have memory of their own: libuv may need it for longer
- * than the dial exists. */
+/* A name look-up and an attempt to connect are allocated separately from the dial: libuv may still
+ * use them after the dial is freed. */
 struct lookup {
     uv_getaddrinfo_t request;
     struct rpc_dial *dial; /* NULL once the dial needs no result. */
@@ -183,8 +183,8 @@ static int connect_tcp(struct rpc_dial *d, const struct addrinfo *ai)
     return 0;
 }
 
-/* Give each address its share of the time that is left, so that one that never answers does not
- * keep the next one from being tried. */
+/* Give each address its share of the time that is left, so that the next address is still tried if
+ * one never answers. */
 static uint64_t dial_share_ms(const struct rpc_dial *d, const struct addrinfo *rest)
 {
     uint64_t now = uv_now(d->loop);

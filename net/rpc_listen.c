@@ -17,7 +17,8 @@
 
 /* -------------------------------------------------------------------- unix */
 
-/* Get why nobody can bind `name`: 0 if only a dead process's file is in the way. */
+/* Return the reason why `name` cannot be bound, or 0 if only a dead process's socket file is in the
+ * way. */
 static uint32_t unix_is_taken(const struct sockaddr_un *name)
 {
     struct stat st;
@@ -33,8 +34,8 @@ static uint32_t unix_is_taken(const struct sockaddr_un *name)
     if (connect(fd, (const struct sockaddr *)name, sizeof *name) != 0)
         rc = errno;
     close(fd);
-    /* Only a refusal proves that no process listens: EAGAIN, for example, means that one does and
-     * its backlog is full. */
+    /* Only a refusal proves that no process listens: EAGAIN, for example, means that a process
+     * listens and its backlog is full. */
     return rc == ECONNREFUSED || rc == ENOENT ? (uint32_t)ERROR_SUCCESS
                                               : (uint32_t)ERROR_ADDRESS_IN_USE;
 }
@@ -205,7 +206,7 @@ void rpc_listening_release(struct rpc_listening *l)
 {
     struct stat st;
 
-    /* A successor may have put its own socket there. */
+    /* Check the file's identity: a later process may have put its own socket at this path. */
     if (l->path != NULL && lstat(l->path, &st) == 0 && st.st_dev == l->device &&
         st.st_ino == l->inode)
         unlink(l->path);

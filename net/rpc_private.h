@@ -27,8 +27,8 @@ enum rpc_state {
 };
 
 enum {
-    /* The most time that a peer may take to read what was queued before its connection was closed
-     * or detached, and then to close its own side. */
+    /* When a connection is closed or detached, the peer has RPC_DRAIN_MS to read the queued output.
+     * After a close, it then has RPC_LINGER_MS to close its own side. */
     RPC_DRAIN_MS = 5000,
     RPC_LINGER_MS = 1000,
 };
@@ -88,8 +88,8 @@ struct rpc_conn {
 
 /* ------------------------------------------------------------- rpc_conn.c */
 
-/* Make a connection over a connected stream from rpc_stream_alloc(), which is taken.
- * Reading begins at once. */
+/* Make a connection over a connected stream from rpc_stream_alloc(). The connection owns the
+ * stream. Reading begins at once. */
 struct rpc_conn *rpc_conn_new(uv_loop_t *loop, uv_stream_t *stream, const struct rpc_limits *limits,
                               const struct rpc_handlers *handlers, void *data);
 /* Allocate a block that fits a uv_tcp_t or a uv_pipe_t. */
@@ -127,7 +127,8 @@ void rpc_turn_init(struct rpc_conn *c);
 /* Handle a response. Returns NULL, or what is wrong with it. */
 const char *rpc_call_answered(struct rpc_conn *c, const struct value *message);
 void rpc_calls_expire(struct rpc_conn *c);
-/* Answer all calls with ERROR_CONNECTION_ABORTED; those made meanwhile stay. */
+/* Answer all calls with ERROR_CONNECTION_ABORTED; new calls that the callbacks make stay
+ * pending. */
 void rpc_calls_abort(struct rpc_conn *c);
 
 /* ---------------------------------------------------------- rpc_request.c */

@@ -64,8 +64,8 @@ static struct bytes *reply_begin(struct rpc_request *r, struct rpc_conn **ret_co
     return out;
 }
 
-/* Refuse the request if its answer is larger than the connection may queue: the peer would be taken
- * for one that does not read. Returns whether that was so. */
+/* Refuse the request if its answer is larger than the connection may queue. Otherwise the peer
+ * would be mistaken for one that does not read. Returns true if the request was refused. */
 static bool refuse_large(struct rpc_request *r, const struct bytes *result)
 {
     char message[160];

@@ -1,6 +1,6 @@
 /* Accepts with uv_poll instead of uv_listen: when descriptors run out, libuv accepts the waiting
- * connections, closes them, and does not report it. Here they stay in the backlog until there is
- * room. */
+ * connections, closes them, and does not report it. With uv_poll they stay in the backlog until
+ * there is room. */
 #include <assert.h>
 #include <errno.h>
 #include <stdlib.h>

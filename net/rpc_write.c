@@ -1,9 +1,9 @@
 /* Output is queued in one buffer, and written with one system call at the end of the loop's turn.
  *
  * Two handles notice the end of a turn; they are active only while something is queued. The check
- * handle runs right after the poll, in whose callbacks most output is queued. The idle handle runs
- * before the poll, for what timers and callbacks of other phases queued. While it is active libuv
- * does not block in the poll, so queued output never waits for an event. */
+ * handle runs right after the poll; most output is queued by the poll's callbacks. The idle handle
+ * runs before the poll, and writes what timers and callbacks of other phases queued. While the idle
+ * handle is active, libuv does not block in the poll, so queued output never waits for an event. */
 #include <assert.h>
 
 #include "base/error.h"

@@ -26,20 +26,21 @@ struct addrinfo *socket_literal(const char *host, uint16_t port);
 /* Set NODELAY, keepalive and, if not 0, TCP_USER_TIMEOUT. Errors are ignored. */
 void socket_tune_tcp(int fd, unsigned user_timeout_ms);
 
-/* Get the text of an address or, for logs, of a socket's peer. The caller frees it. */
+/* socket_address_text() formats an address; socket_peer_text() describes a socket's peer, for logs.
+ * The caller frees the text. */
 char *socket_address_text(const struct sockaddr *address, socklen_t len);
 char *socket_peer_text(int fd);
 
 /* Get the uid at the other end of a Unix socket; -1 for any other socket. */
 long socket_peer_uid(int fd);
-/* Get the process at the other end of a Unix socket, or the one that listened there; 0 for any
- * other socket, or if the process cannot be seen from here. */
+/* Get the process at the other end of a Unix socket, or the process that listened at that end.
+ * Returns 0 for any other socket, or if that process is not visible to this one. */
 long socket_peer_pid(int fd);
 bool socket_is_unix(int fd);
 
-/* True if a TCP socket is connected to itself. Connecting to a port of this machine's ephemeral
- * range that nobody listens on can succeed that way (RFC 793, simultaneous open), and the socket
- * then keeps the port's real owner from binding it. */
+/* True if a TCP socket is connected to itself. A socket can connect to itself if it dials a port in
+ * this machine's ephemeral range on which nobody listens (RFC 793, simultaneous open). The socket
+ * then prevents the port's real owner from binding the port. */
 bool socket_is_self_connected(int fd);
 
 #endif

@@ -1,9 +1,9 @@
-/* Warns when this machine runs out of asynchronous I/O requests, with which raft's log is written.
+/* Warns when this machine runs out of asynchronous I/O requests. Raft needs them to write its log.
  *
- * All programs share what fs.aio-max-nr allows; databases can take all of it. Then a daemon cannot
- * start (EXIT_TEMPORARY), and a running daemon ends when it begins the next segment of its log.
- * Therefore the daemon checks at its start and every ten minutes, and warns in time. Loop
- * thread. */
+ * All programs share what fs.aio-max-nr allows; databases can take all of it. If none are left, a
+ * daemon cannot start (EXIT_TEMPORARY), and a running daemon ends when it begins the next segment
+ * of its log. Therefore the daemon checks at its start and every ten minutes, and warns in time.
+ * Loop thread. */
 #ifndef HOLDFAST_NODE_AIO_ROOM_H
 #define HOLDFAST_NODE_AIO_ROOM_H
 

@@ -53,9 +53,9 @@ struct api_config {
     const char *(*refuse_peer)(uint32_t id, const char *disk, void *data);
     /* Continue the cluster with this node alone, as `epoch`. `lease_ms` is the longest lease in the
      * state at the end of the log. Returns 0 once the decision is on the disk: the process then
-     * ends and is started again. On an error code nothing happens. */
+     * ends and is started again. If it returns an error code, nothing happens. */
     uint32_t (*recover)(uint32_t epoch, uint32_t lease_ms, void *data);
-    /* Called with the address at which a node that was not refused can be dialled. */
+    /* Called when a node was accepted, with the address at which it can be dialled. */
     void (*learn)(uint32_t id, const char *address, void *data);
     void (*majority_ends)(uint32_t id, void *data); /* See daemon_on_majority_ends(). */
     void *data;

@@ -80,8 +80,9 @@ static const char *line_fault(const char *at)
                : "a key begins on a line of its own, not after its [section]";
 }
 
-/* Read one line for inih, which takes every indented line for one more value of the key above it.
- * Only the list of peers may go on in indented lines: remove the indentation of all others. */
+/* Read one line for inih. inih treats every indented line as one more value of the key above it.
+ * Only the list of peers may continue on indented lines, so remove the indentation of all other
+ * lines. */
 static char *read_line(char *str, int num, void *stream)
 {
     struct loading *l = stream;
@@ -164,9 +165,9 @@ static void apply_profile(struct config *c)
     c->profile_in_force = profile_in_force(c);
 }
 
-/* Get the line of an error that is about several numbers of [timing]: that of the first of `keys`
- * in the file. The numbers of each profile are good together, so the file has at least one of them.
- */
+/* Get the line to report for an error that involves several numbers of [timing]. Take the line of
+ * the first of `keys` that the file sets. The file sets at least one of `keys`, because a profile's
+ * own numbers cause no such error. */
 static unsigned timing_line(const struct loading *l, const char *const keys[])
 {
     unsigned line = 0;

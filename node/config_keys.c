@@ -57,9 +57,9 @@ static void set_cluster(struct loading *l, const char *value, void *field)
     set_text(l, l->given, &l->config->cluster_given);
 }
 
-/* Set an absolute path. If a file exists whose name is the whole text behind `=`, take all of it,
- * even a part that looks like a comment: older programs knew no such comments, and created such
- * files. */
+/* Set an absolute path. If a file exists whose name is the whole text after `=`, use the whole
+ * text, even a part that looks like a comment. Older programs did not know such comments, and
+ * created files with such names. */
 static void set_path(struct loading *l, const char *value, void *field)
 {
     if (l->given[0] == '/' && strcmp(l->given, value) != 0 && access(l->given, F_OK) == 0)

@@ -22,10 +22,10 @@ struct loading {
     bool in_peers;     /* The last key was `peers`, which indented lines may continue. */
     const char *given; /* The value as it stands in the file: see base/config_text.h. */
     unsigned error_count;
-    unsigned seen[CONFIG_KEYS_MAX]; /* Line of each key, 0 if absent; of `peers` the first one. */
+    unsigned seen[CONFIG_KEYS_MAX]; /* First line of `peers`, line of other keys; 0 if absent. */
 };
 
-/* Report an error of line `line`; 0: of the file as a whole. */
+/* Report an error in line `line`. If `line` is 0, the error is about the whole file. */
 void config_complain(struct loading *l, unsigned line, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
 
@@ -36,8 +36,8 @@ unsigned config_line_of(const struct loading *l, const char *section, const char
 /* Report each required key that is missing. */
 void config_check_required(struct loading *l);
 
-/* Add the peer `text`: NAME=HOST:PORT with or without a role. Errors are reported as those of line
- * `line`. Writes to `text`. */
+/* Add the peer `text`: NAME=HOST:PORT with or without a role. Errors are reported for line `line`.
+ * Modifies `text`. */
 void config_add_peer(struct loading *l, unsigned line, char *text);
 /* Times of the profile `name`; NULL: there is no such profile. */
 const struct config_timing *config_profile(const char *name);

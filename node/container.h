@@ -5,9 +5,10 @@
 #include <stdbool.h>
 #include <sys/types.h>
 
-/* Return whether all other processes here end when `process` does, because it is PID 1, or the only
- * one for which PID 1 was started: tini and its like end with their child, and the kernel then
- * kills what is left in the container. `proc` is /proc, or another folder for tests. */
+/* Return whether all other processes in the container end when `process` ends. They do if `process`
+ * is PID 1, or if PID 1 was started only to run `process`: init programs such as tini end with
+ * their child, and the kernel then kills what is left in the container. `proc` is /proc, or another
+ * folder for tests. */
 bool container_ends_with(const char *proc, pid_t process);
 
 #endif

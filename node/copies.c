@@ -56,7 +56,8 @@ const struct ballot *copies_next(struct copies *c)
 
 /* ------------------------------------------------------------------ in the log */
 
-/* Write the ballot as a `check` without a digest: builds that know no ballots skip that. */
+/* Write the ballot as a `check` without a digest: builds that do not know ballots skip such an
+ * entry. */
 void ballot_write(const struct ballot *b, struct sink *s)
 {
     sink_map(s, 3);

@@ -1,17 +1,18 @@
 /* Finds the right copy of the state: the one that more than half of all nodes have.
  *
  * After each pulse (node/pulse.h) every node digests its copy, and sends the digest to the leader.
- * The leader puts the digests that it got for one position in the log into a later entry, the
+ * The leader collects the digests for one log position, and writes them into a later entry, the
  * *ballot*. So all nodes read the same ballot, and each judges its own copy by it (node/replica.c).
  *
- * Invariant: a copy is condemned only by a digest that more than half of all nodes have, and more
- * than half of those that vote in raft; nodes that are down count, too. It holds because nothing
- * else gives COPIES_DECIDED. Therefore:
+ * Invariant: a copy is condemned only by a digest that more than half of all nodes have, and that
+ * more than half of raft's voters have. Nodes that are down count, too. The invariant holds because
+ * nothing else gives COPIES_DECIDED. Therefore:
  * - there is at most one such digest at a position, so no two nodes condemn each other;
  * - the voters that condemn are a majority, so the cluster goes on without the condemned node;
- * - where only one node votes, as in most clusters of two nodes, it does not judge alone;
- * - one wrong bit condemns no good copy: in a copy of the state, even the leader's, it changes only
- *   that node's vote, and in a ballot only one vote. The leader decides nothing.
+ * - if only one node votes, as in most clusters of two nodes, that node does not judge alone;
+ * - one wrong bit condemns no good copy. A wrong bit in a node's state, even the leader's, changes
+ *   only that node's vote. A wrong bit in a ballot changes only one vote. The leader decides
+ *   nothing.
  *
  * The connection tells which node a vote comes from, and raft's configuration tells which nodes
  * there are. Neither is read from the state, since the state may be wrong.
@@ -27,8 +28,8 @@
 #include "groupmgr/groupmgr.h"
 
 enum {
-    COPIES_LEVEL = 3, /* Functional level from which on there are ballots: older builds compare
-                         their copy only with the leader's. */
+    COPIES_LEVEL = 3, /* Lowest functional level that has ballots. Older builds compare their copy
+                       * only with the leader's. */
     BALLOTS_KEPT = 16,
 };
 
@@ -59,11 +60,11 @@ struct copies {
 /* Begin the ballot of `position` with this node's own digest. */
 void copies_begin(struct copies *c, uint64_t position, uint32_t self, uint64_t digest);
 /* Add another node's vote. It is dropped if this node has no ballot of that position: positions
- * that a broken node invents must not push out others. */
+ * that a broken node invents must not push out real ballots. */
 void copies_hear(struct copies *c, uint32_t node, uint64_t position, uint64_t digest);
 /* Return the ballot with the most votes among those that are newer than the last one written, and
- * mark it as written. Of several with as many votes, take the newest. NULL: there is none. Borrowed
- * until the next call. */
+ * mark it as written. If several have equally many votes, take the newest. NULL: there is none.
+ * Borrowed until the next call. */
 const struct ballot *copies_next(struct copies *c);
 
 void ballot_write(const struct ballot *b, struct sink *s);

@@ -21,8 +21,8 @@
 
 /* -------------------------------------------------------------------- opening */
 
-/* Load the names of nodes, for log lines until the state is there: from the peers file, else from
- * the configuration. */
+/* Load the names of nodes from the peers file, or else from the configuration. Log lines use these
+ * names until the state is loaded. */
 static void recall_names(const struct daemon *d)
 {
     struct peers_file_entry *members = xcalloc(NODES_MAX, sizeof *members);
@@ -236,7 +236,7 @@ void daemon_close(struct daemon *d)
 {
     loop_gap_close(&d->gap);
     aio_room_close(&d->aio_room);
-    fence_close(d->fence); /* Before api_close(): this still answers pending requests. */
+    fence_close(d->fence); /* Before api_close(): fence_close() answers pending requests. */
     api_close(d->api);
     pulse_close(d->pulse);
     members_close(d->members);

@@ -97,8 +97,8 @@ static void timer_touch(struct cluster *c, const struct timer *t)
 
 void timer_set(struct cluster *c, struct timer *t, uint64_t at_ms)
 {
-    /* Most calls clear a timer that is not set, for thousands of timers at once: return without
-     * reading `*t->at_ms`. */
+    /* Most calls clear a timer that is not set, and thousands of such calls come at once. Return
+     * without reading `*t->at_ms`. */
     if (at_ms == 0 && t->slot == 0)
         return;
     assert((*t->at_ms != 0) == (t->slot != 0));

@@ -1,6 +1,6 @@
-/* Timers: what falls due by itself, and when. One heap holds all of them, so that the next deadline
- * is known at once, and so that they fall due in the same order on every replica: by (time, kind,
- * id). Private to groupmgr. */
+/* Timers for the deadlines in the cluster's state. One heap holds all timers, so the next deadline
+ * is known at once. Timers fire in the same order on every replica: by (time, kind, id). Private to
+ * groupmgr. */
 #ifndef HOLDFAST_GROUPMGR_TIMER_H
 #define HOLDFAST_GROUPMGR_TIMER_H
 
@@ -24,7 +24,7 @@ enum timer_kind {
 struct timer {
     uint64_t *at_ms; /* 0: not set. */
     void *record;
-    uint64_t id; /* The object's. */
+    uint64_t id; /* Id of the object. */
     enum timer_kind kind;
     unsigned slot; /* Position in the heap, from 1; 0: not set. */
 };
@@ -41,8 +41,8 @@ void timer_init(struct timer *t, enum timer_kind kind, uint64_t id, void *record
 void timer_set(struct cluster *c, struct timer *t, uint64_t at_ms);
 /* Set the timer to `delay_ms` from now; never wraps round. */
 void timer_set_in(struct cluster *c, struct timer *t, uint64_t delay_ms);
-/* Turn all timers back by `ms`, after the cluster's time was turned back by as much: each is then
- * due in the same time from now as before. */
+/* Turn all timers back by `ms`. Call this after the cluster's time was turned back by `ms`, so that
+ * each timer keeps its remaining time. */
 void timers_turn_back(struct cluster *c, uint64_t ms);
 /* Get the timer that is due first, NULL if none is set. */
 struct timer *timer_first(const struct cluster *c);

@@ -58,7 +58,8 @@ void node_note(struct cluster *c, struct node_record *n, enum cause cause, const
 
 /* -------------------------------------------------------------- resources */
 
-/* Fold the numbers of the states into 1 to 10: the pending ones are 0x81 and 0x82. */
+/* Map the numbers of the states to slots 1 to 10. The pending states have the numbers 0x81 and
+ * 0x82. */
 #define SLOT(state) (((unsigned)(state)&7u) | ((unsigned)(state) >> 4))
 #define TO(state) (1u << SLOT(RESOURCE_##state))
 
@@ -120,9 +121,9 @@ static void resource_event(struct cluster *c, const struct resource_record *r,
     event_record(c, &e);
 }
 
-/* End the maintenance of a resource that is being taken offline. It lasts while the
- * resource runs, and also while it is Failed: that is how it reads when an operator stops
- * the service by hand. */
+/* End the maintenance of a resource that is being taken offline. Maintenance lasts while the
+ * resource runs. It also lasts while the resource is Failed, because the resource shows as Failed
+ * when an operator stops the service by hand. */
 static void maintenance_follow(struct cluster *c, struct resource_record *r)
 {
     if (!r->resource.maintenance || r->resource.state == RESOURCE_ONLINE ||
@@ -148,7 +149,7 @@ static void resource_move(struct cluster *c, struct resource_record *r, enum res
         res->budget_ms = res->terminate_budget_ms;
         res->fenced_by_self = res->self_fencing != 0;
     }
-    /* Marks of the handler or an operator end when the resource stops or fails. */
+    /* Clear the marks that the handler or an operator has set when the resource stops or fails. */
     if (next != RESOURCE_ONLINE)
         res->locked = res->fail_requested = res->embedded_failure = false;
     if (!resource_runs(r)) {
@@ -215,7 +216,7 @@ void group_touch(struct cluster *c, struct group_record *g, enum cause cause)
     c->touched_last = g;
 }
 
-/* Fill in the parts that every event of a group has; the operation only while it runs. */
+/* Fill in the parts that every event of a group has. Name the operation only while it runs. */
 static struct event group_event(const struct group_record *g, enum group_state from,
                                 enum cause cause)
 {
@@ -266,10 +267,10 @@ void group_note(struct cluster *c, struct group_record *g, enum cause cause, con
     free(copy);
 }
 
-/* Account for a group that was settled. Every change of what a group runs, wants or is doing
- * touches it, and each touched group is settled and ends up here. Only what other groups must know
- * within the same command is accounted for earlier: a new owner by group_book(), a target by
- * operation_target(), room that is taken by room_take_for_start(). */
+/* Account for a group that was settled. A group is touched whenever what it runs, wants or is doing
+ * changes. Each touched group is settled and then passed to this function. Only facts that other
+ * groups need within the same command are recorded earlier: group_book() records a new owner,
+ * operation_target() a target, and room_take_for_start() the room that is taken. */
 static void group_account(struct cluster *c, struct group_record *g)
 {
     preempted_update(c, g);
@@ -290,9 +291,9 @@ void group_note_operation(struct cluster *c, struct group_record *g, const struc
     event_record(c, &e);
 }
 
-/* Each state and each operation leaves an event when it begins and when it ends, even an operation
- * that does not change the state: a group that was Pending before stays so. So a client that
- * follows one operation finds its end, with its code. */
+/* Each state and each operation leaves an event when it begins and when it ends. An operation does
+ * so even if the state does not change, as when the group was already Pending. So a client that
+ * follows one operation always finds the event of its end, with its code. */
 void group_update_state(struct cluster *c, struct group_record *g)
 {
     enum group_state from = g->group.state;
@@ -347,8 +348,8 @@ void group_release_hold(struct cluster *c, struct group_record *g)
     digest_touch(c, &g->tracked);
 }
 
-/* Forget that the group was preempted once it is being started: if that fails, its recovery
- * policy decides, and it does not wait in the queue for ever. */
+/* Clear the group's `preempted` mark as soon as its start begins. If the start fails, the recovery
+ * policy decides, and the group does not wait in the queue for ever. */
 void preempted_update(struct cluster *c, struct group_record *g)
 {
     const struct operation *op = &g->group.operation;

@@ -1,6 +1,6 @@
-/* Changes the states of nodes, groups and resources. No other file sets a state, except of a new
- * object or one from a snapshot. Each change of a resource is checked against the table of legal
- * ones, and every change leaves an event. */
+/* Changes the states of nodes, groups and resources. No other file sets a state, except for an
+ * object that is new or is read from a snapshot. Each change of a resource is checked against the
+ * table of legal ones, and every change leaves an event. */
 #ifndef HOLDFAST_GROUPMGR_STATE_TRANSITION_H
 #define HOLDFAST_GROUPMGR_STATE_TRANSITION_H
 
@@ -11,8 +11,8 @@ void node_enter(struct cluster *c, struct node_record *n, enum node_state next, 
 void node_note(struct cluster *c, struct node_record *n, enum cause cause, const char *text);
 void resource_enter(struct cluster *c, struct resource_record *r, enum resource_state next,
                     enum cause cause);
-/* As resource_enter(), after a report of the owner. `text`, which the handler said, is
- * copied and may be NULL. */
+/* As resource_enter(), after a report of the owner. `text` is the handler's message; it is copied
+ * and may be NULL. */
 void resource_enter_reported(struct cluster *c, struct resource_record *r, enum resource_state next,
                              const char *text);
 /* As resource_enter() to Failed, with the reason. `text` is copied and may be NULL. */
@@ -26,27 +26,30 @@ void group_note_operation(struct cluster *c, struct group_record *g, const struc
 /* Record an event about the group's new owner, with the decision that led to it. */
 void group_note_owner(struct cluster *c, struct group_record *g, enum cause cause,
                       const char *text);
-/* Record an event that no node can take the group, with the reason of each (group.nowhere). */
+/* Record an event that no node can take the group, with the reason for each node
+ * (group.nowhere). */
 void group_note_nowhere(struct cluster *c, struct group_record *g);
-/* Make a reason of `cause` and the command that is being applied. */
+/* Build a struct why from `cause` and the command that is being applied. */
 struct why why_now(const struct cluster *c, enum cause cause);
-/* Set the group's state by group_state_of(), and record an event if there is news. */
+/* Set the group's state by group_state_of(), and record an event if its state or its operation has
+ * changed. */
 void group_update_state(struct cluster *c, struct group_record *g);
 /* Mark the group to be settled, because of `cause`. */
 void group_touch(struct cluster *c, struct group_record *g, enum cause cause);
 /* Remove the group's operation without an event. */
 void operation_clear(struct group_record *g);
-/* Let the cluster start `g` again, although a cold start held it back (group.held): a client has
- * asked for it, or it runs. */
+/* Let the cluster start `g` again, although a cold start held it back (group.held). Call this when
+ * a client has asked for the start, or when `g` runs. */
 void group_release_hold(struct cluster *c, struct group_record *g);
-/* Clear the group's mark as preempted once it is back, or a client has decided otherwise. */
+/* Clear the group's `preempted` mark once the group is being started again, or is no longer wanted
+ * online. */
 void preempted_update(struct cluster *c, struct group_record *g);
-/* Forget what the node said of its log, because that incarnation is over. */
+/* Forget what the node reported about its log: the incarnation that reported it has ended. */
 void log_lag_forget(struct node_record *n);
 /* Give the group a new fencing token: the index of the present command in the low TOKEN_INDEX_BITS,
- * the number of recoveries in the bits above. Invariant: it is higher than all earlier tokens, even
- * those that are not in this log. A recovered cluster goes on where the log of one node ended, and
- * the other nodes may have used later indices by then. */
+ * the number of recoveries in the bits above. Invariant: the token is higher than all earlier
+ * tokens, even those that are not in this log. Such tokens can exist: a recovered cluster continues
+ * from the end of one node's log, and the other nodes may already have used later indices. */
 enum { TOKEN_INDEX_BITS = 40 };
 void group_take_token(struct cluster *c, struct group_record *g);
 

@@ -4,8 +4,8 @@
 
 enum { TRIED_LEVEL = 3, HOUR_MS = 3600 * 1000 };
 
-/* Return whether the group's failures still count: for its FailoverPeriod after the last one, and
- * for an hour at least. */
+/* Return whether the group's failures still count. After the last failure they count for the
+ * group's FailoverPeriod, but for at least an hour. */
 static bool is_remembered(const struct cluster *c, const struct group *g)
 {
     uint64_t hours = g->failover_period_h > 0 ? g->failover_period_h : 1;

@@ -75,7 +75,7 @@ static uint32_t join_strings(struct building *b, const struct value *array, stru
     return 0;
 }
 
-/* Return whether `v` is a number although property `name` is a text, such as 12 for a rack. Many
+/* Return whether `v` is a number, such as 12 for a rack, although property `name` is a text. Many
  * programs send the text "12" as a number. */
 static bool is_text_of_digits(const struct building *b, const char *name, const struct value *v)
 {

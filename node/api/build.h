@@ -47,8 +47,8 @@ uint32_t build_dependencies(struct building *b);
 uint32_t build_maintenance(struct building *b);
 uint32_t build_owner(struct building *b);
 
-/* default_budget.c: add a TerminateBudget if the call sets the first StopCommand of resource `r`,
- * which is NULL if it is new. */
+/* default_budget.c: add a TerminateBudget if the call sets the first StopCommand of resource `r`.
+ * For a new resource, `r` is NULL. */
 void build_budget(struct building *b, const struct type *type, const struct resource *r);
 
 #endif

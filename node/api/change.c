@@ -118,9 +118,9 @@ static const struct group *group_to_stop(const struct cluster *c, const struct c
     }
 }
 
-/* Refuse instructions that a resource of the group cannot read: it would fail when it is stopped
- * with them. The state machine cannot check this, since it does not know the resource types. So the
- * check may miss a resource that is being created at this moment. */
+/* Refuse instructions that a resource of the group cannot read: stopping the resource with these
+ * instructions would make it fail. The state machine cannot check this, since it does not know the
+ * resource types. So the check may miss a resource that is being created at this moment. */
 static uint32_t check_instructions(struct building *b)
 {
     const struct command *cmd = &b->cmd;

@@ -34,7 +34,7 @@ static bool are_texts(const struct value *v)
 
 static bool has_type(const struct value *v, enum param_type type)
 {
-    /* Some languages have one thing for an empty list and an empty map. */
+    /* Some languages do not distinguish an empty list from an empty map. */
     bool is_empty = (v->type == VALUE_ARRAY || v->type == VALUE_MAP) && v->len == 0;
 
     switch (type) {

@@ -1,6 +1,7 @@
 /* Adds a TerminateBudget to a resource that gets its first StopCommand, unless the caller sets one.
- * The budget is as long as a stop may take: what a StopCommand undoes in the machine must be undone
- * before the group starts on another node, even if the lease of the old node has ended. */
+ * The budget is as long as a stop may take. A StopCommand undoes changes to the machine, and it
+ * must finish before the group starts on another node, even if the lease of the old node has
+ * ended. */
 #include <string.h>
 
 #include "base/text.h"

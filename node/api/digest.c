@@ -3,7 +3,7 @@
  * Digesting all bytes takes a second at 200 MB of state. A forked copy of this process does it
  * while a thread waits. The digest describes the moment of the fork.
  *
- * Only one digest is made at a time, since each fork takes memory, and time of the loop. Calls that
+ * Only one digest is made at a time, since each fork takes memory and holds up the loop. Calls that
  * arrive meanwhile share the next digest. */
 #include <inttypes.h>
 #include <stdio.h>
@@ -118,7 +118,7 @@ static void digest_done(uv_work_t *work, int status)
         digest_reply(q);
 }
 
-/* Digest the state in this process, since there is no memory for another one. */
+/* Digest the state in this process, since there is no memory to fork another process. */
 static void digest_make(struct digest_query *q, struct replica *replica)
 {
     struct bytes out = BYTES_INIT;

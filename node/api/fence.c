@@ -1,11 +1,11 @@
 /* Checks whether the agent of a fence device that is created or set can be used at all.
  *
  * Each node has its own agents, which are programs, so the replicated state has no rule about them.
- * The node that is called looks for the program and reads its metadata. If it has no such program,
- * or cannot use it, it asks all other nodes that can be reached: one that can use the agent is
- * enough. If no node has the agent, the call is refused, except with `force`: then the agent may be
- * installed later. If there are only nodes that have it and cannot use it, the call is refused even
- * with `force`. */
+ * The node that is called looks for the program and reads its metadata. If the program is missing
+ * or unusable, the node asks all other nodes that it can reach. One node that can use the agent is
+ * enough. If no node has the agent, the call is refused unless it has `force`, which allows
+ * installing the agent later. If some nodes have the agent but none can use it, the call is refused
+ * even with `force`. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -254,7 +254,7 @@ struct device_test {
     char node[NAME_BYTES_MAX + 1];
 };
 
-/* Test the devices also if the read has failed: they matter most when there is no quorum. */
+/* Test the devices even if the read has failed: the devices matter most when there is no quorum. */
 static void test_devices(uint32_t code, void *data)
 {
     struct device_test *t = data;
@@ -266,7 +266,8 @@ static void test_devices(uint32_t code, void *data)
     free(t);
 }
 
-/* Read first: the devices may just have been set through another node. */
+/* Bring this node's copy of the state up to date first: the devices may just have been set through
+ * another node. */
 void serve_fence_test(const struct request *r)
 {
     enum { READ_MS = 2000 };

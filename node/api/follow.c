@@ -46,8 +46,9 @@ void serve_follow(const struct request *r)
     c->follows = true;
 }
 
-/* Disconnect a client that leaves too many events unread, and return true. So a slow client takes a
- * bounded amount of memory. It can connect again, and ask with `since` for what it has missed. */
+/* Disconnect a client that leaves too many events unread, and return true. Disconnecting limits the
+ * memory that a slow client takes. The client can connect again, and ask with `since` for what it
+ * has missed. */
 static bool drop_if_behind(struct connection *c)
 {
     size_t waiting = rpc_conn_waiting(c->rpc);

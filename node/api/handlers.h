@@ -21,7 +21,7 @@ void serve_logs(const struct request *r);   /* resource_logs.c */
 void serve_survey(const struct request *r); /* recover.c */
 void serve_recover(const struct request *r);
 
-/* These two need the connection itself (connection.h). */
+/* serve_follow() and serve_raft() need the connection itself (connection.h). */
 void serve_follow(const struct request *r); /* follow.c: events are sent on it. */
 void serve_raft(const struct request *r);   /* server.c: raft takes it over. */
 

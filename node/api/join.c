@@ -66,9 +66,9 @@ static uint32_t sink_founders(const struct api *a, struct sink *s)
     return count;
 }
 
-/* Write the members from which `self`, the new node, may accept messages. A node that is to be
- * replaced has no folder and is left out. This node is listed even if it was evicted or is to be
- * replaced: as long as it votes it may be the last one that has the data. */
+/* Write the members from which `self`, the new node, may accept messages. Leave out a node that
+ * waits to be replaced: it has no folder. List the answering node even if it was evicted or waits
+ * to be replaced: as long as it votes, it may be the last node that has the data. */
 static void sink_members(const struct api *a, const struct node *self, struct sink *s)
 {
     const struct cluster *c = replica_cluster(a->config.replica);
@@ -87,8 +87,8 @@ static void sink_members(const struct api *a, const struct node *self, struct si
             sink_member(s, n->id, n->disk);
 }
 
-/* Answer the new node, which this copy of the state now has, with its id and with the members from
- * which it may accept messages. */
+/* Send the new node its id and the members from which it may accept messages. This copy of the
+ * state now contains the new node. */
 static void joining_known(uint32_t code, void *data)
 {
     struct joining *j = data;
@@ -113,8 +113,8 @@ static void joining_known(uint32_t code, void *data)
     joining_free(j);
 }
 
-/* Refuse a machine that has a member's name and another data folder. Most often it is that member's
- * machine, which has lost its folder. */
+/* Refuse a machine that has a member's name and another data folder. Usually the machine is that
+ * member, and has lost its folder. */
 static void refuse_namesake(struct joining *j)
 {
     const struct node *n = cluster_node_by_name(replica_cluster(j->api->config.replica), j->name);
@@ -174,7 +174,7 @@ void serve_join(const struct request *r)
         return;
     }
     cmd.join.flags = witness ? NODE_UP_WITNESS : 0;
-    /* Builds that do not know functional levels send neither of these two. */
+    /* Builds that do not know functional levels send neither `level` nor `level_min`. */
     value_get_u32(params, "level", &cmd.join.levels.max);
     value_get_u32(params, "level_min", &cmd.join.levels.min);
     cmd.join.highest_id = consensus_highest_id(a->consensus);

@@ -2,9 +2,9 @@
  *
  * Invariant: one turn of the loop writes at most PIECE_OBJECTS objects and about PIECE_BYTES, and
  * only one whole list is being made at a time. So neither the loop's turn nor the memory grows with
- * the size of the cluster or the number of clients. A list that takes more than one turn does not
- * show one moment: an object that changes meanwhile is listed in its old or its new state. Only a
- * resource that changes its group may be listed twice, or not at all. */
+ * the size of the cluster or the number of clients. A list that takes more than one turn is not a
+ * consistent snapshot: an object that changes meanwhile is listed in its old or its new state. Only
+ * a resource that changes its group may be listed twice, or not at all. */
 #ifndef HOLDFAST_NODE_API_LIST_H
 #define HOLDFAST_NODE_API_LIST_H
 
@@ -18,7 +18,7 @@ struct rpc_request;
 
 enum { PAGE_OBJECTS_MAX = 1000, PIECE_OBJECTS = 4000, PIECE_BYTES = 512 << 10 };
 
-/* A client's wishes for a list. */
+/* The options that a client has given for a list. */
 struct list_wish {
     bool resources;                  /* List resources; false: groups. */
     uint64_t only;                   /* List only the resources of this group; 0: of all. */

@@ -17,13 +17,13 @@
 enum { PAST_EVENTS = 20 };
 
 struct past_query {
-    uv_work_t work; /* First: it is cast to the query. */
+    uv_work_t work; /* Must be first: its pointer is cast to the query. */
     struct api *api;
     struct rpc_request *request;
     struct past_moment at;
     uint64_t limit;
     enum view_detail detail; /* Of the resources. */
-    uint32_t code; /* Result of past_read(), with the two below. */
+    uint32_t code;           /* Result of past_read(), as are `cluster` and `why`. */
     struct cluster *cluster;
     char *why;
 };
@@ -37,8 +37,8 @@ static void on_work(uv_work_t *work)
 
 static void write_past(const struct past_query *q, struct sink *s)
 {
-    /* The view has no consensus and no executor: the leader and the running processes are today's,
-     * not those of that time. */
+    /* The view has no consensus and no executor: they would show the present leader and processes,
+     * not those at the requested time. */
     struct view v = {.cluster = q->cluster, .self = q->api->config.self};
 
     sink_map(s, 6);

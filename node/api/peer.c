@@ -35,8 +35,9 @@ static bool is_replaced(const struct api *a, uint32_t id)
            !consensus_is_changing(a->consensus) && !consensus_role_of(a->consensus, id, &role);
 }
 
-/* Returns 0 if node `id` is a member, else the code that tells the caller that it no longer is. A
- * caller from another epoch is refused for its epoch, whatever its id. */
+/* Returns 0 if node `id` is a member. Otherwise returns the code that tells the caller that it is
+ * no longer a member. A caller from another epoch is refused because of its epoch, whatever its
+ * id. */
 static uint32_t membership_fault(const struct api *a, uint32_t id, uint32_t epoch,
                                  const char **ret_fault)
 {
@@ -51,8 +52,8 @@ static uint32_t membership_fault(const struct api *a, uint32_t id, uint32_t epoc
     return ERROR_CLUSTER_NODE_NOT_MEMBER;
 }
 
-/* Refuse node `id` if the marks know another data folder of it. Only marks are relied on: this
- * node's copy of the state may be empty or old. */
+/* Refuse node `id` if the marks record a different data folder for this id. Rely only on the marks:
+ * this node's copy of the state may be empty or old. */
 static uint32_t disk_fault(const struct api *a, uint32_t id, const char *disk,
                            const char **ret_fault)
 {
@@ -64,21 +65,22 @@ static uint32_t disk_fault(const struct api *a, uint32_t id, const char *disk,
     return ERROR_CLUSTER_NODE_NOT_MEMBER;
 }
 
-/* Get why this node accepts nothing but marks (marks.h) from the caller, or NULL. Marks must always
- * be accepted: without them there is no leader, and a node whose build or settings do not fit
- * learns only from the log what is in force. So serve_hello() accepts such a caller, and each later
- * call checks node_fault(). */
+/* Return the reason why this node accepts only marks (marks.h) from the caller, or NULL. Marks must
+ * always be accepted, because without them there is no leader. Also, a node whose build or settings
+ * do not fit needs the log to learn what is in force. So serve_hello() accepts such a caller, and
+ * each later call checks node_fault(). */
 const char *node_fault(const struct api *a, const struct caller *caller)
 {
     const struct cluster *c = replica_cluster(a->config.replica);
 
-    /* The level is 0 if a node only tells how its daemon ended (farewell.h), and for builds from
-     * before levels, which cannot come up (groupmgr/state/level.h). */
+    /* The level is 0 if a node calls only to tell how its daemon ended (farewell.h). It is also 0
+     * for builds that are older than functional levels; these cannot come up
+     * (groupmgr/state/level.h). */
     if (caller->level != 0 && caller->level < cluster_level(c))
         return "its build does not know this cluster's functional level: upgrade it";
-    /* From LIFE_FACTS_LEVEL on the state holds how long each node's leases last; below it all
-     * configuration files must say the same. While the cluster has no name here, its level is not
-     * known yet. */
+    /* At LIFE_FACTS_LEVEL and above, the state holds how long each node's leases last. Below that
+     * level, all configuration files must have the same lease_ms. If this copy of the state has no
+     * cluster name yet, the cluster's level is not known yet. */
     if (caller->lease_ms == a->config.lease_ms || cluster_name(c)[0] == '\0' ||
         cluster_level(c) >= LIFE_FACTS_LEVEL)
         return NULL;
@@ -97,8 +99,8 @@ const char *api_other_cluster(struct api *a, const char *name)
     return a->other_cluster;
 }
 
-/* Get why the caller is taken for no node of this cluster, or NULL. Its id then says nothing, since
- * other clusters use the same ids. */
+/* Return the reason why the caller is not regarded as a node of this cluster, or NULL. The id of
+ * such a caller means nothing, since other clusters use the same ids. */
 static const char *stranger_fault(struct api *a, const struct value *params)
 {
     const char *cluster, *disk, *fault;
@@ -146,7 +148,7 @@ static uint32_t hello_fault(struct api *a, const struct value *params, const cha
     return *ret_fault != NULL ? ERROR_ACCESS_DENIED : 0;
 }
 
-/* Get the entry of node `id`. A new node takes that of the node that was logged longest ago. */
+/* Get the entry of node `id`. If the node has none, reuse the entry that was logged longest ago. */
 static struct logged_refusal *logged_refusal_of(struct api *a, uint32_t id)
 {
     struct logged_refusal *place = &a->refusals[0];
@@ -178,8 +180,8 @@ static void log_refusal(const struct request *r, bool is_stranger, const char *f
                  replica_label(r->api->config.replica, id).text, r->caller->address, fault);
 }
 
-/* Show the refusal as the trouble of the caller, if that is a member which is down. Its data folder
- * tells that it is, whatever its file calls the cluster. */
+/* Show the refusal as the caller's trouble if the caller is a member that is down. The data folder
+ * identifies the member, even if its configuration file has another cluster name. */
 static void show_refusal(const struct request *r, const char *fault)
 {
     const struct node *n;
@@ -197,7 +199,7 @@ static void show_refusal(const struct request *r, const char *fault)
     free(text);
 }
 
-/* Note what a node that was not refused says of itself. */
+/* Record what an accepted node says about itself in peer.hello. */
 static void hear_hello(const struct request *r)
 {
     const struct api *a = r->api;
@@ -208,7 +210,7 @@ static void hear_hello(const struct request *r)
     value_get_u32(r->params, "id", &c->node_id);
     c->is_node = true;
     value_get_u32(r->params, "level", &c->level);
-    if (c->level != 0) { /* Otherwise no daemon runs there: see node_fault(). */
+    if (c->level != 0) { /* Level 0: the caller runs no daemon; see node_fault(). */
         value_get_str(r->params, "version", TEXT_BYTES_MAX, &version);
         peers_learn_version(a->config.peers, c->node_id, version);
         exposure_on_hello(a->config.exposure, c->node_id);

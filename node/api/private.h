@@ -42,7 +42,7 @@ struct api {
     bool digesting;                   /* A digest is being made (digest.c). */
     struct digest_query *digest_next; /* For calls that came meanwhile; NULL: none. */
     unsigned rehearsals;              /* Rehearsals under way in other threads (whatif.c). */
-    uint64_t resets_until_ms; /* Until then a watchdog test may reset this node (watchdog.c). */
+    uint64_t resets_until_ms; /* A watchdog test may reset this node until then (watchdog.c). */
     struct logged_refusal refusals[NODES_MAX];
     char joining[64]; /* Folder id of the last node that asked to join: retries are not logged. */
     char other_cluster[OTHER_CLUSTER_BYTES]; /* Last result of api_other_cluster(). */
@@ -61,15 +61,15 @@ unsigned api_timeout(const struct value *params);
  * or "". */
 enum { READ_FAILURE_BYTES = 1280 };
 uint32_t api_read_failure(const struct api *a, uint32_t code, char *message, size_t size);
-/* Write to `message` which member refuses this node, and why: that may be why there is no quorum.
- * Returns false, and writes nothing, if none does. */
+/* Write to `message` which member refuses this node, and why. The refusal may explain a missing
+ * quorum. If no member refuses this node, write nothing and return false. */
 bool api_tell_refusal(const struct api *a, char *message, size_t size);
 
 /* peer.c: get why peer `c` is incompatible, or NULL. Such a peer may send only marks
  * (node/marks.h). */
 const char *node_fault(const struct api *a, const struct caller *c);
-/* peer.c: why to refuse a node whose file calls the cluster `name`; NULL: it is this cluster's
- * name. Borrowed until the next call. */
+/* peer.c: return the reason to refuse a node whose configuration file has the cluster name `name`,
+ * or NULL if `name` is this cluster's name. The text is borrowed until the next call. */
 const char *api_other_cluster(struct api *a, const char *name);
 
 #endif

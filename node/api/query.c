@@ -272,7 +272,8 @@ static struct query *query_new(const struct request *r)
     return q;
 }
 
-/* Answer as soon as this copy is as new as the cluster is now, or at once if `stale` is set. */
+/* Answer as soon as this copy has caught up with the cluster's present state. If `stale` is set,
+ * answer at once. */
 static void query_start(struct query *q, const struct value *params)
 {
     bool stale = false;
@@ -294,13 +295,14 @@ void serve_query_here(const struct request *r)
     query_finish(0, query_new(r));
 }
 
-/* Answer cluster.time, at once only if this copy shows CALL_UNTIL_LEVEL and this node knows a
- * leader; otherwise as a read is answered.
+/* Answer cluster.time. If this copy shows CALL_UNTIL_LEVEL and this node knows a leader, answer at
+ * once. Otherwise wait until the copy is current, as for any other read.
  *
  * A node that has just started does not know the level yet. If it answered at once, the client's
  * call would carry no time, and could be applied twice when the cluster's clock jumps between two
- * copies of the call. On a node that is cut off the cluster's time stands still: the client's call
- * would carry a time that is over for the nodes that it asks next. */
+ * copies of the call. On a node that is cut off, the cluster's time stands still. If that node
+ * answered at once, the call would carry a time that has already passed on the nodes that the
+ * client asks next. */
 void serve_time(const struct request *r)
 {
     if (consensus_leader(r->api->consensus) != 0 &&

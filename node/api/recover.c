@@ -1,4 +1,4 @@
-/* cluster.survey and cluster.recover, for an operator on this very machine. */
+/* cluster.survey and cluster.recover, for an operator on the local machine. */
 #include <stdlib.h>
 #include <string.h>
 

@@ -1,4 +1,4 @@
-/* resource.logs: what services wrote, from whichever node is asked.
+/* resource.logs: shows the output of a service. A client may ask any node.
  *
  *   resource.logs  {name, node, lines, after, after_node}  -> {node, text, next, failed_on}
  *   peer.output    {name, lines, after}                    -> the same, from that node's own files;
@@ -26,7 +26,7 @@ enum { LINES_PRESET = 20, PEER_TIMEOUT_MS = 5000 };
 /* A question for a service's log. */
 struct wish {
     char name[NAME_BYTES_MAX + 1];
-    uint64_t id; /* The resource's, by this node's copy of the state; 0: not known there. */
+    uint64_t id; /* Id of the resource in this node's copy of the state; 0: not in the copy. */
     uint32_t lines;
     bool follows; /* Read only what comes after offset `after`. */
     uint64_t after;
@@ -34,7 +34,7 @@ struct wish {
 
 /* The last failure of the resource, if it was on another node than the one whose log is shown. */
 struct elsewhere {
-    char node[NAME_BYTES_MAX + 1]; /* "": it was not, or not within the last day. */
+    char node[NAME_BYTES_MAX + 1]; /* "": no such failure within the last day. */
     uint64_t stamp_ms;
 };
 
@@ -65,7 +65,7 @@ static struct wish wish_read(const struct value *params)
 /* --------------------------------------------------------------- of this node */
 
 struct reading {
-    uv_work_t work; /* First: it is cast to the reading. */
+    uv_work_t work; /* Must be first: its pointer is cast to the reading. */
     struct rpc_request *request;
     char *folder;
     const char *node; /* Borrowed from the configuration, which outlives the loop. */
@@ -211,7 +211,8 @@ static void ask_there(const struct api *a, struct rpc_request *request, const st
     bytes_release(&params);
 }
 
-/* Get the node where the resource runs or, as far back as the events tell, ran last. */
+/* Get the node where the resource runs. If the resource is Offline, search the events for the node
+ * where it ran last. */
 static const struct node *host_of(struct cluster *c, const struct resource *r)
 {
     const struct node *n = NULL;
@@ -242,8 +243,8 @@ static const struct event *last_failure(struct cluster *c, const struct resource
     return NULL;
 }
 
-/* Tell whether the resource failed last on another node than `shown`: what it wrote then is in the
- * log of that node. The log of an evicted node cannot be read. */
+/* Tell whether the resource's last failure was on a node other than `shown`. If so, the output of
+ * that failure is in the log of that other node. The log of an evicted node cannot be read. */
 static struct elsewhere find_elsewhere(struct cluster *c, const struct resource *r,
                                        const struct node *shown)
 {
@@ -259,7 +260,7 @@ static struct elsewhere find_elsewhere(struct cluster *c, const struct resource 
 }
 
 /* Answer on a node that was started without a quorum. Its copy of the state does not have the
- * resource yet, but its own logs can be found by name. */
+ * resource yet, but the node can find its own logs by the resource's name. */
 static void serve_unread(const struct request *request, const struct wish *w)
 {
     const struct api *a = request->api;

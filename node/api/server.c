@@ -49,7 +49,7 @@ uint32_t api_read_failure(const struct api *a, uint32_t code, char *message, siz
              "the log of this node waits for its disk, so what it knows is old: %s is full or too "
              "slow. Free some space there; until then ask another node, or this one with --stale",
              a->config.file->data_dir);
-    return ERROR_TIMEOUT; /* After this code programs ask another node. */
+    return ERROR_TIMEOUT; /* Programs that get this code ask another node. */
 }
 
 unsigned api_timeout(const struct value *params)

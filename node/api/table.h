@@ -72,7 +72,7 @@ const struct method *method_find(const char *name, bool tells);
 /* Return whether this is a call between nodes. Later versions may send more parameters with it. */
 bool method_is_internal(const struct method *m);
 
-/* Parameters that clients may send with every call, also where they have no effect. Ends with
+/* Parameters that clients may send with every call, even where they have no effect. Ends with
  * PARAM_END. */
 extern const struct param common_params[];
 const char *param_type_text(enum param_type type); /* "an integer" */
@@ -82,9 +82,9 @@ enum { PARAMS_FAULT_BYTES = 400 };
 /* Check names and types of `params`, a map or nil. `beside` is one more key that may be there, or
  * NULL. Returns 0, or a code with the reason in `fault`.
  *
- * A parameter that the call does not have is refused by name. If it were ignored, the call would do
- * something else than the client wants after a typing error. A parameter that is nil counts as
- * missing. */
+ * A parameter that the call does not have is refused, and the message names it. If it were ignored,
+ * a typing error would make the call do something that the client does not want. A parameter that
+ * is nil counts as missing. */
 uint32_t method_check(const struct method *m, const struct value *params, const char *beside,
                       char fault[PARAMS_FAULT_BYTES]);
 /* Return whether parameter `key` is there, and not nil. */

@@ -18,9 +18,10 @@ static bool has_services(const struct cluster *c, uint32_t node)
     return false;
 }
 
-/* Get the wall-clock time by which the monitor had ended all services of this node: one lease after
- * the last entry arrived, since this node asked for its last renewal before that. Returns 0 if that
- * time is still to come, or not known because this process has applied no entry. */
+/* Get the wall-clock time by which the monitor had ended all services of this node. The time is one
+ * lease after the last entry arrived, because this node asked for its last renewal before that
+ * entry arrived. Returns 0 if the time is in the future, or is unknown because this process has
+ * applied no entry. */
 static uint64_t ended_by_ms(const struct view *v, uint64_t heard_ms, uint64_t now_ms)
 {
     const struct node *self = cluster_node(v->cluster, v->self);

@@ -19,7 +19,7 @@ static const char *event_cause_text(const struct view *v, const struct event *e,
                : view_cause_text(&said, ret);
 }
 
-/* Return whether `e` shows a group or resource as Offline that may still run at present. */
+/* Return whether `e` shows a group or resource as Offline although it may still be running now. */
 static bool is_unconfirmed(const struct view *v, const struct event *e)
 {
     if (e->object == OBJECT_RESOURCE && e->to == RESOURCE_OFFLINE) {

@@ -84,8 +84,8 @@ void view_operations(const struct view *v, struct sink *s)
 
 /* --------------------------------------------------------------------- groups */
 
-/* Number of pairs that only a view of a single group has, so that a list of thousands stays
- * cheap. */
+/* Number of extra pairs in the view of a single group. Lists leave them out, so that a list of
+ * thousands of groups stays cheap. */
 enum { WHOLE_PAIRS = 19 };
 
 static void view_placement(const struct view *v, const struct group *g, const char *key,
@@ -101,8 +101,8 @@ static void view_placement(const struct view *v, const struct group *g, const ch
                     s);
 }
 
-/* Get the cluster's time until which the owner of `g`, which is down, may still be ending the
- * services of `g`; 0: `g` does not wait for that. */
+/* An owner that is down may still be ending the services of `g`. Get the cluster's time until which
+ * `g` waits for them to end, or 0 if `g` does not wait. */
 static uint64_t ending_at_ms(const struct group *g)
 {
     return g->ending_ms == 0 ? 0 : g->ending_since_ms + g->ending_ms;
@@ -116,8 +116,8 @@ bool view_group_may_still_run(const struct view *v, const struct group *g)
     return false;
 }
 
-/* Write the failovers of `g` if they are used up: if restarts do not help after the next failure,
- * `g` stays Failed. Write nil if some are left. */
+/* Write the failovers of `g` if they are used up, or nil if some are left. With no failover left,
+ * `g` stays Failed if it fails again and restarts do not help. */
 static void view_failovers_used_up(const struct view *v, const struct group *g, struct sink *s)
 {
     uint64_t until_ms;

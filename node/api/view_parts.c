@@ -80,8 +80,8 @@ static const char *cause_text_of_group(enum cause cause, enum command_kind comma
     }
 }
 
-/* Get a text for a cause that explains nothing by itself (the node has reported it, or an operation
- * has ended): the new state says more. */
+/* Get a text based on the new state. Used for causes that explain nothing by themselves: the node
+ * has reported the state, or an operation has ended. */
 static const char *cause_text_by_state(enum object_kind object, const char *state)
 {
     if (state == NULL)
@@ -156,8 +156,9 @@ void view_why_nowhere(const struct view *v, const struct group *g, struct sink *
         s);
 }
 
-/* Find the resource that explains why `g` changed. It is the one whose verdict came from the same
- * command, else one that the same command changed, preferably for the same cause. NULL: none. */
+/* Find the resource that explains why `g` changed. Take the resource whose verdict came from the
+ * command in `why`. If there is none, take a resource that this command changed, preferably with
+ * the same cause. NULL: none. */
 static const struct resource *resource_behind(const struct group *g, const struct why *why)
 {
     const struct resource *found = NULL;
@@ -174,8 +175,8 @@ static const struct resource *resource_behind(const struct group *g, const struc
     return found;
 }
 
-/* Return whether a group with this cause may be Failed because one of its resources is, even if
- * another resource changed last. */
+/* Return whether a group with this cause may be Failed because one of its resources is Failed, even
+ * if another resource changed last. */
 static bool is_about_failure(enum cause cause)
 {
     return cause == CAUSE_REPORTED || cause == CAUSE_OPERATION_ENDED || cause == CAUSE_FAILED ||

@@ -89,8 +89,8 @@ static void view_node_policy(const struct view *v, const struct node *n, struct 
 }
 enum { POLICY_PAIRS = 15 + 7 };
 
-/* Show how long the node's leases last: now, and after its next start. The latter stands in its
- * configuration file, which only the node itself has read. nil: not known. */
+/* Show how long the node's leases last: now, and after its next start. The second value is in the
+ * node's configuration file, which only the node itself has read. nil: not known. */
 static void view_lease(const struct view *v, const struct node *n, struct sink *s)
 {
     const uint32_t next_ms = n->id == v->self && v->config != NULL ? v->config->timing.lease_ms : 0;
@@ -117,8 +117,8 @@ static void view_gap(const char *key, struct gap gap, struct sink *s)
     sink_kv_str(s, "work", gap.work);
 }
 
-/* Show for how long the daemon's event loop was held up. Each node knows that only of itself: nil
- * for the others. */
+/* Show for how long the daemon's event loop was held up. A node knows this only about itself, so
+ * write nil for other nodes. */
 static void view_loop(const struct view *v, const struct node *n, struct sink *s)
 {
     sink_str(s, "loop");
@@ -131,8 +131,8 @@ static void view_loop(const struct view *v, const struct node *n, struct sink *s
     view_gap("last_minute", loop_gap_recent(v->gap), s);
 }
 
-/* Write why this node refused the data folder of `n` when the daemon there was started, as long as
- * that may be the reason why `n` is down. */
+/* Write why this node refused the data folder of `n` when the daemon of `n` was started. Write it
+ * only while the refusal may be the reason why `n` is down. */
 static void view_refused(const struct view *v, const struct node *n, struct sink *s)
 {
     uint64_t now_ms = cluster_now_ms(v->cluster);
@@ -348,8 +348,9 @@ static void view_former(const struct view *v, const struct group *g, struct sink
     view_lapse(n, s);
 }
 
-/* Get the resource whose last failure is the event `e`, if it runs again or is about to: then its
- * state no longer says how it failed. NULL: `e` is not such a failure. */
+/* Get the resource whose last failure is the event `e`, but only if the resource runs again or is
+ * about to. The state of such a resource no longer says how it failed. NULL: `e` is not such a
+ * failure. */
 static const struct resource *failure_of(const struct view *v, const struct group *g,
                                          const struct event *e)
 {

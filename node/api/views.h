@@ -15,8 +15,8 @@ struct peers;
 struct replica;
 struct exposure;
 
-/* Sources of a view. Those that describe the present are NULL if the view is of another time.
- * view_whatif_event(), which shows a copy of the state, uses only `cluster`. */
+/* Sources of a view. If the view shows another time, the members that describe the present are
+ * NULL. view_whatif_event(), which shows a copy of the state, uses only `cluster`. */
 struct view {
     struct cluster *cluster;
     struct consensus *consensus;
@@ -49,7 +49,8 @@ void view_group_brief(const struct view *v, const struct group *g, enum view_det
                       struct sink *s);
 /* Return whether a resource of `g` was lost with its node and is not known to have ended. */
 bool view_group_may_still_run(const struct view *v, const struct group *g);
-/* The operation of a group that has one; the operations of all groups. */
+/* view_operation() writes the operation `op` of `g`; view_operations() writes the operations of all
+ * groups. */
 void view_operation(const struct view *v, const struct group *g, const struct operation *op,
                     struct sink *s);
 void view_operations(const struct view *v, struct sink *s);
@@ -67,19 +68,20 @@ void view_whatif_event(const struct view *v, const struct event *e, uint64_t aft
 /* The newest `limit` events after command index `since`. */
 void view_events(const struct view *v, uint64_t since, uint32_t limit, bool candidates,
                  struct sink *s);
-/* The common properties of the cluster, and the settings that must be the same in the files of all
- * nodes, for a node that is to join. */
+/* Write the common properties of the cluster. For a node that wants to join, also write the
+ * settings that must be the same in the files of all nodes. */
 void view_settings(const struct view *v, struct sink *s);
-/* All that explains a group (`r` NULL), one resource in it, or a node. */
+/* view_why_group() writes everything that explains the group `g`, or its resource `r` if `r` is not
+ * NULL. view_why_node() does the same for a node. */
 void view_why_group(const struct view *v, const struct group *g, const struct resource *r,
                     struct sink *s);
 void view_why_node(const struct view *v, const struct node *n, struct sink *s);
 /* Fence devices, with secrets masked, and the state of each node's fencing. */
 void view_fencing(const struct view *v, struct sink *s);
 void view_status(const struct view *v, struct sink *s);
-/* Count all that vote, and those of them that are up. Also counts voters that the state does not
- * know, as not up: they have never been up, or were evicted and vote until others can. `down` takes
- * nodes for down: bits in the order of cluster_next_node(). */
+/* Count all voters, and the voters that are up. A voter that the state does not know counts as not
+ * up: it has never been up, or it was evicted and votes only until other nodes can. `down` marks
+ * further nodes to treat as down, one bit per node in the order of cluster_next_node(). */
 void view_count_voters(const struct view *v, uint64_t down, unsigned *ret_all, unsigned *ret_up);
 void view_types(struct sink *s);
 /* Returns false, and writes nothing, if there is no such type. */

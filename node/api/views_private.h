@@ -11,15 +11,16 @@ static inline const char *view_node_name(const struct view *v, uint32_t id)
     return cluster_node_name(v->cluster, id);
 }
 
-/* Write one or more pairs of a map: a property, or all common properties of an object. */
+/* Write pairs of a map. view_property() writes one property. view_commons() writes all common
+ * properties of an object, and view_common_count() returns their number. */
 void view_property(const struct property *p, bool is_signed, struct sink *s);
 uint32_t view_common_count(enum object_kind object);
 void view_commons(enum object_kind object, const void *of, struct sink *s);
 /* Write `key`: {index, stamp_ms, command, cause, cause_text}; nil if there is no reason. `node` is
  * the name of the node that the cause is about. */
 void view_why(const char *key, const struct why *why, const char *node, struct sink *s);
-/* As view_why(), for a reason that has brought `g` or `r` into `state`; `state` NULL: it explains
- * something else. */
+/* As view_why(), for a reason that has brought `g` or `r` into `state`. If `state` is NULL, the
+ * reason explains something other than the state. */
 void view_why_group_is(const struct view *v, const char *key, const struct group *g,
                        const struct why *why, const char *state, struct sink *s);
 void view_why_resource_is(const struct view *v, const char *key, const struct resource *r,
@@ -33,8 +34,9 @@ const char *view_nowhere_text(const struct candidate *candidates, unsigned count
                               struct phrase *ret);
 /* Write why no node can take `g` now, under "why". */
 void view_why_nowhere(const struct view *v, const struct group *g, struct sink *s);
-/* What view_cause_text() puts into words: why an object entered `state`; NULL: its state did not
- * change. `node` and `resource` are the names of those that the cause is about, or NULL. */
+/* The input of view_cause_text(): why an object entered `state`. `state` is NULL if the state did
+ * not change. `node` and `resource` name the node and the resource that the cause is about; each
+ * may be NULL. */
 struct said {
     enum object_kind object;
     const char *state;
@@ -43,8 +45,9 @@ struct said {
     const char *node, *resource;
 };
 const char *view_cause_text(const struct said *said, struct phrase *ret);
-/* Write `key`: [{node, rule, text, value, best}...]. `now`: the decision still holds, and each
- * candidate also has `until_ms`, when its rule ends by itself; 0: it does not. */
+/* Write `key`: [{node, rule, text, value, best}...]. Set `now` if the decision still holds. Each
+ * candidate then also has `until_ms`: the time at which its rule ends by itself, or 0 if there is
+ * no such time. */
 void view_candidates(const struct view *v, const char *key, const struct candidate *candidates,
                      unsigned count, uint32_t owner, bool now, struct sink *s);
 /* Write `key`: an array of node names. */

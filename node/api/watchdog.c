@@ -9,12 +9,13 @@
  * the reset. The node that the client calls passes the call on, and keeps nothing.
  *
  * While several nodes are tested at the same time, a majority of the voters must go on running. So
- * a voter first notes that it is about to be reset, which `resets` tells. Only then does it ask the
- * other voters, and it goes on if those without such a note are a majority.
+ * a voter first notes that it is about to be reset; its answers show this note as `resets`. After
+ * that it asks the other voters. It begins the test only if the voters without such a note are a
+ * majority.
  *
- * Invariant: of all voters under test, the last one to make its note has counted none of the
- * others. This needs neither a leader nor an entry in the log. The note lasts for as long as the
- * test; a daemon that is restarted in that time has lost it. Loop thread. */
+ * Invariant: of all voters under test, the last one to make its note has counted none of the other
+ * voters under test. The check needs neither a leader nor an entry in the log. The note lasts for
+ * as long as the test; a daemon that is restarted in that time has lost it. Loop thread. */
 #include <assert.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -120,7 +121,7 @@ static void on_begun(uint32_t code, const char *message, const struct monitor_tr
     free(asked);
 }
 
-/* Find a resource that runs on this node, or is about to start, by the state. NULL: there is
+/* Search the state for a resource that runs on this node or is about to start here. NULL: there is
  * none. */
 static const char *running_here(const struct api *a)
 {

@@ -1,6 +1,6 @@
 /* whatif.run: what would happen if some calls were made. The calls are rehearsed
- * (groupmgr/rehearse.h) on a copy of the state that is as new as the cluster was when the request
- * came.
+ * (groupmgr/rehearse.h) on a copy of the state. The copy has all changes that the cluster made
+ * before the request came.
  *
  *   request -> barrier -> fork -> the copy's bytes -> another thread: play -> answer
  *
@@ -300,7 +300,7 @@ uint32_t build_node_down(struct building *b)
                                             .incarnation = n->incarnation,
                                             .renewed_seq = n->renewed_seq,
                                             .cause = CAUSE_NODE_LEASE_EXPIRED}};
-    if (n->life.lease_ms != 0) /* A leader would have to hear nothing for so long. */
+    if (n->life.lease_ms != 0) /* The silence that a leader would wait for. */
         b->cmd.node_down.silent_ms = (uint32_t)lease_patience_ms(n->life.lease_ms) + 1;
     return 0;
 }
@@ -415,7 +415,7 @@ static void whatif_begin(uv_work_t *work, int status)
         abort(); /* Fails only if it is given no function. */
 }
 
-/* This copy is new enough: prepare the rehearsal. */
+/* Prepare the rehearsal, now that this node's copy of the state is new enough. */
 static void whatif_read(uint32_t code, void *data)
 {
     struct whatif *w = data;
