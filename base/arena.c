@@ -43,8 +43,9 @@ static struct arena_chunk *chunk_new(size_t size)
     return chunk;
 }
 
-/* Put a new chunk in front, unless the old front has more room left: a big
- * piece must not end the use of a nearly empty chunk. */
+/* Add a chunk for a piece of `size` bytes. Put it at the front of the list, unless the old front
+ * chunk has more room left: new pieces come from the front, and one big piece must not waste a
+ * nearly empty chunk. */
 static struct arena_chunk *chunk_add(struct arena *a, size_t size)
 {
     struct arena_chunk *chunk = chunk_new(size);
@@ -60,7 +61,8 @@ static struct arena_chunk *chunk_add(struct arena *a, size_t size)
     return chunk;
 }
 
-/* Get where the piece after one of `size` bytes begins: aligned, unless the chunk is full. */
+/* Get the offset for the next piece, after a piece of `size` bytes is taken. The offset is aligned,
+ * unless the chunk is full. */
 static size_t used_after(const struct arena_chunk *chunk, size_t size)
 {
     const size_t align = alignof(max_align_t);
@@ -75,7 +77,7 @@ static void *take(struct arena *a, size_t size)
     void *piece;
 
     assert(size < SIZE_MAX / 2);
-    /* A piece of no bytes has an address of its own, too. */
+    /* Even an empty piece gets its own address. */
     size = size == 0 ? 1 : size;
     if (chunk == NULL || chunk->size - chunk->used < size)
         chunk = chunk_add(a, size);

@@ -1,10 +1,10 @@
-/* A thread that runs one task on request. It is for tasks that may hang and whose end nobody waits
- * for.
+/* A thread that runs one task on request. Use it for a task that may hang, if no caller needs to
+ * wait for the task to finish.
  *
- * The task runs at least once after each request, but not once for each request: those that come
- * while it runs, or within ASIDE_REST_MS after that, share the next run. Thousands of requests may
- * come in a second. If each of them woke the thread, it would take the processor from the
- * callers. */
+ * The task runs at least once after each request, but several requests may share one run. Requests
+ * that arrive during a run, or within ASIDE_REST_MS after it, share the next run. Thousands of
+ * requests may come in a second. If each of them woke the thread, it would take the processor from
+ * the callers. */
 #ifndef HOLDFAST_BASE_ASIDE_H
 #define HOLDFAST_BASE_ASIDE_H
 

@@ -18,9 +18,9 @@ static uint64_t clock_ns(clockid_t id)
     return (uint64_t)now.tv_sec * 1000000000u + (uint64_t)now.tv_nsec;
 }
 
-/* Get how long this machine has slept since its boot. Each reading is too small by the time that
- * passes between reading the two clocks, and never too large. So the largest one so far is the
- * best. */
+/* Get how long this machine has slept since its boot. Time passes between reading the two clocks,
+ * so each result is a little too small, and never too large. The largest result so far is therefore
+ * the most accurate. */
 static uint64_t slept_ns(void)
 {
     static _Atomic uint64_t most_ns;

@@ -1,22 +1,24 @@
 /* The clocks. Milliseconds; any thread.
  *
- * Leases and time-outs use clock_boot_ms(). It counts from the boot, also while the machine sleeps,
- * never jumps, and is not slewed. The kernel's other clocks are slewed: chrony may have them run
- * 8.3 % fast or slow (Linux allows 10 %), while leases are safe only if the clocks of two nodes
- * differ by less than 1 % in rate (docs/internals/consistency.md). clock_boot_ms() is
- * CLOCK_MONOTONIC_RAW plus the time slept, the difference between CLOCK_BOOTTIME and
+ * Leases and time-outs use clock_boot_ms(). It counts from the boot, keeps counting while the
+ * machine sleeps, never jumps, and is not slewed. The kernel's other clocks are slewed: chrony may
+ * make them run 8.3 % fast or slow (Linux allows 10 %). But leases are safe only if the clock rates
+ * of two nodes differ by less than 1 % (docs/internals/consistency.md). clock_boot_ms() is
+ * CLOCK_MONOTONIC_RAW plus the time slept, which is the difference between CLOCK_BOOTTIME and
  * CLOCK_MONOTONIC.
  *
- * Invariant: everything that decides about a lease, on the node that holds it and on those that
- * wait for its end, is a span between two readings of clock_boot_ms().
+ * Invariant: every decision about a lease uses only the time between two readings of
+ * clock_boot_ms(). This holds on the node that has the lease, and on the nodes that wait for the
+ * lease to end.
  *
  * clock_slewed_ms() is CLOCK_BOOTTIME. Within months it differs from clock_boot_ms() by minutes, so
- * the two are never compared. It has two uses: for values that programs of the first release also
- * take from it (numbers of renewals, the deadline of the monitor), and to set the kernel's timers,
- * which run by CLOCK_BOOTTIME: see clock_timer_ms().
+ * the two are never compared. clock_slewed_ms() has two uses. First, it gives the values that
+ * programs of the first release also take from CLOCK_BOOTTIME (numbers of renewals, the deadline of
+ * the monitor). Second, it sets the kernel's timers, which run on CLOCK_BOOTTIME: see
+ * clock_timer_ms().
  *
- * clock_wall_ms() only stamps commands, for people and for policies that depend on
- * the hour of the day. */
+ * clock_wall_ms() is used only for the time stamps of commands. The stamps are for people, and for
+ * policies that depend on the hour of the day. */
 #ifndef HOLDFAST_BASE_CLOCK_H
 #define HOLDFAST_BASE_CLOCK_H
 
@@ -41,9 +43,9 @@ uint64_t clock_ticks(void);
 bool clock_is_virtual(void);
 
 /* Get the time to set a CLOCK_BOOTTIME timer to, so that it fires at `boot_ms` of clock_boot_ms().
- * The result is so early that slewing cannot make the timer late. When it fires, look at the clock,
- * and arm it again if it is not time yet: what is left shrinks to a fifth or less each time, and
- * below 8 ms the timer is exact. */
+ * The result is early enough that slewing cannot make the timer late. When the timer fires, read
+ * the clock; if it is still too early, arm the timer again. Each round leaves at most a fifth of
+ * the wait, and a wait below 8 ms is exact. */
 static inline uint64_t clock_timer_ms(uint64_t boot_ms)
 {
     uint64_t now_ms = clock_boot_ms();

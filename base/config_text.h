@@ -11,13 +11,14 @@
 /* The configuration file of this machine's own node, unless --config names another one. */
 #define CONFIG_DEFAULT "/etc/holdfast/holdfast.conf"
 
-/* Get the value that `text` stands for. It is a part of `text`, which is changed. */
+/* Get the value that `text` stands for. The function modifies `text`, and returns a pointer into
+ * it. */
 char *config_text_value(char *text);
-/* True if both mean the same value. Nodes send each other the cluster's name as their files have
- * it, because older programs compare it in that form. */
+/* True if `a` and `b` stand for the same value. Nodes send each other the cluster's name exactly as
+ * it is written in their files, because older programs compare it in that form. */
 bool config_text_equal(const char *a, const char *b);
-/* True if an indented line continues the list of peers above it, instead of being a key or section
- * of its own: it begins with NAME=HOST:PORT. */
+/* True if the indented `line` begins with NAME=HOST:PORT. Such a line continues the list of peers
+ * above it, and is not a new key or section. */
 bool config_text_is_peer(const char *line);
 
 #endif

@@ -9,8 +9,8 @@
 
 #include "base/memory.h"
 
-/* What is digested for each call of the sink: a tag, then the value or the length, big-endian, then
- * the bytes. No two trees give the same bytes. */
+/* Each call of the sink adds to the digest: a tag, then the value or the length (big-endian), then
+ * the bytes, if any. No two trees give the same input to the hash. */
 enum digest_tag {
     TAG_NIL = 'n',
     TAG_FALSE = 'f',

@@ -1,7 +1,7 @@
 /* 64-bit digests (XXH3) of bytes and of value trees.
  *
- * They find replicas that differ and files that rotted. They do not protect against an adversary.
- * Equal input gives equal digests on every machine. */
+ * The digests detect replicas that differ and files that are corrupt. They do not protect against
+ * an adversary. Equal input gives equal digests on every machine. */
 #ifndef HOLDFAST_BASE_DIGEST_H
 #define HOLDFAST_BASE_DIGEST_H
 

@@ -50,8 +50,9 @@ static bool process_read(const char *pid, struct process *ret)
     return true;
 }
 
-/* Identifies a folder by its path and its inode. A folder that is moved keeps its inode, and on a
- * file system that renumbers inodes it keeps its path. In a copy both differ. */
+/* Identifies a folder by its path and its inode. A folder that is moved keeps its inode. A folder
+ * on a file system that renumbers inodes keeps its path. A copy of the folder has both another path
+ * and another inode. */
 struct place {
     unsigned long long inode, path;
 };
@@ -116,8 +117,9 @@ static bool namespace_of(const char *pid, char *ret, size_t size)
     return true;
 }
 
-/* True if the PID namespace of `init` has another living process. Dead processes do not count,
- * although PID 1 waits for them, too, if their parents outside the namespace do not reap them. */
+/* True if the PID namespace of `init` has another living process. Dead processes do not count here.
+ * (PID 1 does wait for a dead process if its parent is outside the namespace and does not reap
+ * it.) */
 static bool others_live(const char *init)
 {
     char space[64], other[64];

@@ -4,12 +4,12 @@
  *
  * Invariant: if the monitor's lock is free and dying_mark_holds() is false, nothing runs that was
  * started in the namespace. The reason: the mark is set before anything is started there, and PID 1
- * exists until all other processes are gone. The lock alone does not show that, since PID 1
- * releases it before.
+ * exists until all other processes are gone. A free lock alone is no proof, since PID 1 releases
+ * the lock before the other processes are gone.
  *
- * The mark is a symbolic link. Its text names the boot, the process and the time when that was
- * started, so that the mark is void once the process is gone. It also names the folder, so that it
- * is void in a copy of the folder. Any thread. */
+ * The mark is a symbolic link. Its text names the boot, the process, and the start time of the
+ * process, so that the mark is void once the process is gone. The text also names the folder, so
+ * that the mark is void in a copy of the folder. Any thread. */
 #ifndef HOLDFAST_BASE_DYING_MARK_H
 #define HOLDFAST_BASE_DYING_MARK_H
 

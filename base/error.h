@@ -6,9 +6,9 @@
 
 #include <stdint.h>
 
-/* Defines ERROR_... as an enum; base/error_list.h is the table itself. Include
- * this before clusapi's <windows.h>, whose macros of the same names and values
- * then take over. */
+/* Defines ERROR_... as an enum; base/error_list.h is the table itself. Include this header before
+ * clusapi's <windows.h>. That header defines macros with the same names and values, which then hide
+ * the enum's names. */
 enum error_code {
 #define ERROR_ENTRY(number, name, text, advice) name = number,
 #include "base/error_list.h"

@@ -50,7 +50,8 @@ static void write_in_child(const struct forked *f, void (*write)(struct bytes *o
     struct bytes out = {.data = (uint8_t *)f->shared + HEAD_BYTES, .size = f->size - HEAD_BYTES};
 
     heap_copy_use(&f->heap);
-    /* End with the parent, and close its locks and connections: the child must not keep them. */
+    /* Make the child die when the parent ends. Close the parent's locks and connections: the child
+     * must not keep them open. */
     prctl(PR_SET_PDEATHSIG, SIGKILL);
     close_range(STDERR_FILENO + 1, ~0U, 0);
     write(&out, data);
@@ -87,8 +88,8 @@ bool forked_wait(struct forked *f, const uint8_t **ret, size_t *ret_len)
 {
     siginfo_t info;
 
-    /* Do not reap the child yet: until forked_free(), forked_cancel() may send a signal to its
-     * process id, and the kernel gives that id to no other process before the child is reaped. */
+    /* Do not reap the child yet: forked_cancel() may signal its process id at any time until
+     * forked_free(). The kernel does not reuse that id before the child is reaped. */
     while (waitid(P_PID, (id_t)f->pid, &info, WEXITED | WNOWAIT) < 0 && errno == EINTR)
         ;
     *ret = (const uint8_t *)f->shared + HEAD_BYTES;

@@ -1,9 +1,9 @@
-/* Lets a forked child encode data of this process, as they are at the fork, while this process goes
- * on.
+/* Lets a forked child encode data of this process, while this process keeps running. The child sees
+ * the data as it was at the fork.
  *
  *   forked_prepare()   a thread gets the memory
  *   forked_begin()     the thread that owns the data forks. This takes 0.3 ms for each MB of heap;
- *                      encoding the data itself would take 10 ms
+ *                      encoding the data in that thread would take 10 ms
  *   forked_wait()      a thread waits until the child has written all
  *   forked_free()      a thread gives the memory back
  *
@@ -22,15 +22,15 @@
 struct forked;
 
 /* Get memory for a child that writes at most `size_max` bytes. Any thread. Returns NULL if there is
- * too little. */
+ * not enough memory. */
 struct forked *forked_prepare(size_t size_max);
 /* Fork a child that calls `write`, which appends to `out`. `write` must take no lock and allocate
  * nothing: another thread may have held the allocator's lock at the fork. `out` has its memory
- * already. No other thread may fork meanwhile. Returns false if there is no child, also if `f` is
- * NULL: then the caller has to write by itself. */
+ * already. No other thread may fork meanwhile. Returns false if the fork fails or `f` is NULL; the
+ * caller must then write the data itself. */
 bool forked_begin(struct forked *f, void (*write)(struct bytes *out, void *data), void *data);
-/* Wait until all is written. Any thread, once. Returns false if the child died before that. `*ret`
- * is borrowed until forked_free(). */
+/* Wait until the child has written everything. Call this only once, from any thread. Returns false
+ * if the child died before it finished. `*ret` is borrowed until forked_free(). */
 bool forked_wait(struct forked *f, const uint8_t **ret, size_t *ret_len);
 /* End the child, so that forked_wait() returns soon. Call it before forked_free(). */
 void forked_cancel(struct forked *f);

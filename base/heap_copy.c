@@ -14,16 +14,17 @@
 enum {
     PAGE_BYTES = 4096,
     GROWTH_BYTES = 1 << 20,
-    /* A smaller heap, as of a daemon that has just started, is shared: its 512 page faults cost
-     * less than a copy. */
+    /* Do not copy a heap below this size, such as that of a daemon that has just started: its 512
+     * page faults cost less than a copy. */
     HEAP_BYTES_MIN = 2 << 20,
     FEW_BYTES = 32 << 20,
-    /* A larger heap is shared: copying it would take more than 50 ms, and it is mostly texts, which
-     * seldom change. */
+    /* Do not copy a heap above this size: the copy would take more than 50 ms, and such a heap is
+     * mostly texts, which seldom change. */
     HEAP_BYTES_MAX = 144 << 20,
 };
 
-/* Find where the heap begins. Allocators other than glibc's, as the sanitizers have, use none. */
+/* Find where the heap begins. Only glibc's allocator uses this heap; others, such as those of the
+ * sanitizers, do not. */
 static bool heap_find(uint8_t **ret)
 {
     FILE *maps = fopen("/proc/self/maps", "re");
@@ -48,9 +49,10 @@ static size_t heap_size(const struct heap_copy *h)
 }
 
 /* Get how much of the heap to copy. malloc() enlarges the heap in steps of several MB, and most of
- * the last step has no pages yet: to make them would take longer than all the rest. So leave the
- * unused end out, except in a large heap: there it is a small part, and mallinfo2(), which tells
- * its size, would look at each free block while all other threads wait for malloc(). */
+ * the last step has no pages yet: creating those pages would take longer than the rest of the copy.
+ * So leave out the unused end, unless the heap is large. In a large heap the unused end is only a
+ * small part, and getting its size is slow: mallinfo2() visits each free block while all other
+ * threads wait for malloc(). */
 static size_t heap_used(const struct heap_copy *h)
 {
     size_t size = heap_size(h);
@@ -66,12 +68,13 @@ void heap_copy_prepare(struct heap_copy *h)
     size_t used = heap_used(h);
     if (used < HEAP_BYTES_MIN || used > HEAP_BYTES_MAX)
         return;
-    /* Leave room for what the heap may grow until it is copied. Pages without room are shared. */
+    /* Leave extra room, since the heap may grow before it is copied. Pages that do not fit into the
+     * copy are shared. */
     h->size = used + used / 8 / PAGE_BYTES * PAGE_BYTES + GROWTH_BYTES;
     if (memory_left("") < 2 * h->size)
         return;
-    /* Forbid malloc() to give the end of the heap back: another thread could do so during the
-     * copy. */
+    /* Stop malloc() from returning the end of the heap to the kernel: another thread could trigger
+     * that during the copy. */
     mallopt(M_TRIM_THRESHOLD, -1);
     h->fd = memfd_create("heap", MFD_CLOEXEC);
     if (h->fd < 0 || fallocate(h->fd, 0, 0, (off_t)h->size) != 0)
@@ -79,9 +82,9 @@ void heap_copy_prepare(struct heap_copy *h)
     h->copy = mmap(NULL, h->size, PROT_READ | PROT_WRITE, MAP_SHARED, h->fd, 0);
     if (h->copy == MAP_FAILED)
         goto failed;
-    /* Copy everything once now, although other threads may change it meanwhile: the first write to
-     * a page of the copy takes far longer than the next ones, and pages that were swapped out have
-     * to be read from the disk. */
+    /* Copy the heap once now, although other threads may still change it. This makes the real copy
+     * faster: the first write to a page of the copy takes far longer than later writes, and pages
+     * that were swapped out must be read from the disk. */
     h->len = heap_size(h) < h->size ? heap_size(h) : h->size;
     memcpy(h->copy, h->heap, h->len);
     memset(h->copy + h->len, 0, h->size - h->len);

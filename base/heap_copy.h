@@ -1,10 +1,11 @@
-/* A copy of malloc()'s heap for a forked child, which would share the heap's pages otherwise.
+/* A copy of malloc()'s heap for a forked child. Without the copy, the child would share the heap's
+ * pages with the parent.
  *
  * After fork() the first write to each shared page is a fault, even if the child has ended. On some
  * virtual machines a fault takes 24 us. When all groups of a node change, faults then hold up the
  * loop for a quarter of a second. Copying takes 1.3 us a page, once. Blocks with a mapping of their
- * own are shared as usual. So is the whole heap if it has less than 2 MB or more than 144 MB, or if
- * there is too little memory for a copy. */
+ * own are shared as usual. The whole heap is shared if it has less than 2 MB or more than 144 MB,
+ * or if there is too little memory for a copy. */
 #ifndef HOLDFAST_BASE_HEAP_COPY_H
 #define HOLDFAST_BASE_HEAP_COPY_H
 
@@ -21,8 +22,9 @@ struct heap_copy {
 
 /* Get the memory. Any thread; takes a while. */
 void heap_copy_prepare(struct heap_copy *h);
-/* Copy the heap, and keep the original from children. Call this just before the fork. Other threads
- * go on writing meanwhile, so the child can rely only on data that the calling thread writes. */
+/* Copy the heap, and keep children from inheriting the original. Call this just before the fork.
+ * Other threads go on writing meanwhile, so the child can rely only on data that the calling thread
+ * writes. */
 void heap_copy_take(struct heap_copy *h);
 /* Put the copy where the heap was. Call this in the child before it reads anything in the heap; `h`
  * must not be in the heap. */

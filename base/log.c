@@ -28,7 +28,7 @@ static struct {
     char *path; /* NULL for standard error. */
     char *who;
     enum log_level level_min;
-    bool to_journal; /* Lines begin with their priority, as sd-daemon(3) has it. */
+    bool to_journal; /* Lines begin with their priority, as in sd-daemon(3). */
     struct log_writer writer;
     unsigned long lost;   /* Lines that the writer had no room for. */
     struct log_loss loss; /* Lines that could not be written without a writer. */
@@ -104,9 +104,10 @@ unsigned log_open(const char *path, const char *who, enum log_level level_min)
     return 0;
 }
 
-/* Close the log's file here, so that only the writer process has it open. Opening a renamed file
- * anew may hang, and so may closing the last descriptor of a deleted one; only the writer may hang.
- * Standard output and error also go through the writer if they are this file. Lock held. */
+/* Close the log's file here, so that only the writer process has it open. Reopening a renamed file
+ * may hang, and so may closing the last descriptor of a deleted file. Only the writer process is
+ * allowed to hang. If standard output or standard error goes to the log's file, send it through the
+ * writer, too. Lock held. */
 static void log_give_away(void)
 {
     int fd = process_log.fd, pipe = process_log.writer.pipe;
@@ -211,8 +212,8 @@ void log_close(void)
     pthread_mutex_unlock(&process_log.lock);
 }
 
-/* Pass lines to the writer process, or write them directly without one. Returns how many lines
- * the writer had no room for. Lock held. */
+/* Pass lines to the writer process. If there is no writer process, write them directly. Returns how
+ * many lines the writer had no room for. Lock held. */
 static unsigned long log_pass(const char *lines, size_t len)
 {
     struct log_writer *w = &process_log.writer;

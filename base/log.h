@@ -11,21 +11,21 @@
 
 enum log_level { LOG_DEBUG_, LOG_INFO_, LOG_WARN_, LOG_ERROR_ };
 
-/* Write the log to `path`, or to standard error if that is NULL. Lines are appended to the file,
+/* Write the log to `path`, or to standard error if `path` is NULL. Lines are appended to the file,
  * and name `who` as their writer. Both texts are copied. Returns 0 or an error code of
  * base/error.h. */
 unsigned log_open(const char *path, const char *who, enum log_level level_min);
-/* Open the file of log_open() again, after it was renamed. Standard output and standard error move
- * along if they go to that file. On error the old file stays in use. After log_apart() the writer
- * process does all this: nobody waits for it, and it logs its errors. */
+/* Open the file of log_open() again, after it was renamed. If standard output or standard error
+ * goes to the old file, it switches to the new one, too. On error the old file stays in use. After
+ * log_apart() the writer process does all this: the caller does not wait, and the writer logs any
+ * error. */
 unsigned log_reopen(void);
-/* Set this variable, also from a signal's handler, to have the file opened again before the next
- * line. */
+/* Set this variable to have the file reopened before the next line. A signal handler may set it. */
 extern volatile sig_atomic_t log_reopen_soon;
 /* Have another process write the lines from now on (log_writer.h), so that a disk that hangs does
- * not hold up this process. Lines for which there is no room meanwhile are lost, and the log tells
- * later how many. Call this before opening locks or sockets that must close when this process ends:
- * the other process would keep them open for a moment. */
+ * not hold up this process. While the disk hangs, lines that do not fit into the pipe are lost; the
+ * log later says how many. Call this before opening locks or sockets that must close when this
+ * process ends: the other process would keep them open for a moment. */
 void log_apart(void);
 /* Call _exit() as soon as everything is written, or after a second if writing hangs. */
 void log_exit(int status) __attribute__((noreturn));

@@ -7,7 +7,8 @@
 
 #include "base/log_line.h"
 
-/* Returns whether all was written. If not, notes the error and how the file ends. */
+/* Returns whether all was written. If not, records in `loss` the error, and whether the file now
+ * ends in the middle of a line. */
 static bool put(int fd, struct log_loss *loss, const char *text, size_t len, size_t *ret_written)
 {
     size_t done = 0;
@@ -64,6 +65,7 @@ void log_file_write(int fd, const char *who, struct log_loss *loss, const char *
 
     if (len == 0 || (log_file_tell_loss(fd, who, loss) && put(fd, loss, lines, len, &written)))
         return;
-    /* A line that was cut is missing, too, and so is one without an end. */
+    /* Also count as missing a line that was written only in part, and a last line without a
+     * newline. */
     loss->lines += log_line_count(lines + written, len - written) + (lines[len - 1] != '\n');
 }

@@ -1,4 +1,4 @@
-/* Writes lines of the log to its file, and says there later how many lines are missing.
+/* Writes log lines to the log's file. If lines are lost, it later notes in the file how many.
  *
  * Lines are lost when the file cannot be written, as on a full disk. The next write that works
  * begins with a line that says how many, and why. Not thread-safe. */
@@ -9,13 +9,13 @@
 #include <stddef.h>
 
 struct log_loss {        /* Zeroed at first. */
-    unsigned long lines; /* Lost, and the log does not say so yet. */
+    unsigned long lines; /* Lines lost, and not yet reported in the log. */
     int error;           /* The errno of the last loss. */
     bool cut;            /* The file ends in the middle of a line. */
 };
 
-/* Write whole lines to `fd`, or count them in `loss`. `who` is the node that the line about the
- * loss shows, or NULL (log_line.h). */
+/* Write whole lines to `fd`; if that fails, count them in `loss`. `who` is the node name for the
+ * line that reports the loss, or NULL (log_line.h). */
 void log_file_write(int fd, const char *who, struct log_loss *loss, const char *lines, size_t len);
 /* Say how many lines are missing. Returns false if this cannot be written yet. */
 bool log_file_tell_loss(int fd, const char *who, struct log_loss *loss);

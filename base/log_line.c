@@ -27,7 +27,7 @@ static void clean(char *text, size_t len)
     }
 }
 
-/* Convert the result of snprintf() into the number of characters that are there. */
+/* Convert the result of snprintf() into the number of characters actually written. */
 static size_t printed(int answer, size_t size)
 {
     if (answer < 0)

@@ -17,7 +17,7 @@ size_t log_line_format(char line[LOG_LINE_BYTES], enum log_level level, const ch
 /* Put the priority of syslog(3) before a line of `len` bytes, as in `<3>`. Returns the new
  * length. */
 size_t log_line_add_priority(char line[LOG_LINE_BYTES], size_t len, enum log_level level);
-/* Count the lines that end in `text`. */
+/* Count the newlines in `text`. */
 unsigned long log_line_count(const char *text, size_t len);
 
 #endif

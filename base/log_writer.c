@@ -20,8 +20,8 @@
 enum { PIPE_BYTES = 1 << 20, BUFFER_BYTES = 1 << 16, LOOK_MS = 1, RETRY_MS = 1000 };
 
 /* Asks the writer to open its file anew. No log line has this byte, because control characters in
- * lines become blanks. It is a byte and not a line, because standard error of other programs may
- * come through the pipe, too, in pieces and without a newline at the end. */
+ * lines become blanks. The mark is a byte and not a line, because the pipe may also carry standard
+ * error of other programs. Their output may come in pieces, and may not end with a newline. */
 static const char reopen_mark = '\x01';
 
 /* Shared by the writer and all processes that log. */
@@ -126,7 +126,7 @@ static void serve(struct file *file, struct log_writer_count *count)
 }
 
 /* Become the writer process. It ignores signals that go to a whole group of processes, such as
- * Ctrl-C: it still has to write what the others say when they end. */
+ * Ctrl-C: the writer must still write the lines that the other processes log while they end. */
 static void become_writer(int from, int to, struct file *file, struct log_writer_count *count)
     __attribute__((noreturn));
 static void become_writer(int from, int to, struct file *file, struct log_writer_count *count)
@@ -146,8 +146,8 @@ static void become_writer(int from, int to, struct file *file, struct log_writer
 
 /* ----------------------------------------------------------- processes that log */
 
-/* Start the writer so that it is not a child of this process. This process would have to reap a
- * child, or would take it for a process that a service has left behind. */
+/* Start the writer so that it is not a child of this process. If it were a child, this process
+ * would have to reap it, or would mistake it for a process that a service has left behind. */
 static bool start_apart(int from, int to, struct file *file, struct log_writer_count *count)
 {
     pid_t child = fork();

@@ -8,10 +8,10 @@
  * because a thread that hangs keeps its process from ending, and because the monitor must have one
  * thread only.
  *
- * Invariant: log_writer_pass() waits for LOG_WRITER_WAIT_MS at most. After it has waited in vain,
- * it does not wait again until there is room. The writer outlives the processes that pass lines to
- * it: when all of them have ended, it writes what is left, and ends. What cannot be written, as on
- * a full disk, is lost, and the log says how many lines are missing (log_file.h). */
+ * Invariant: log_writer_pass() waits for LOG_WRITER_WAIT_MS at most. If a wait times out, later
+ * calls skip the wait, until the pipe has room again. The writer outlives the processes that pass
+ * lines to it: when all of them have ended, it writes what is left, and ends. What cannot be
+ * written, as on a full disk, is lost, and the log says how many lines are missing (log_file.h). */
 #ifndef HOLDFAST_BASE_LOG_WRITER_H
 #define HOLDFAST_BASE_LOG_WRITER_H
 
@@ -28,19 +28,20 @@ struct log_writer {
     bool reopen_due; /* log_writer_reopen() was called, and the writer does not know it yet. */
 };
 
-/* Start a writer for the open file `fd`. `path` is the file's path (NULL: none), to reopen it.
- * `who` names the writer's own lines (log_line.h). Returns false if the system has no memory or
- * process for it. Call this before opening locks or sockets that must close when this process ends:
- * the writer would inherit them, and keep them open for a moment even if this process ends. */
+/* Start a writer for the open file `fd`. `path` is used to reopen the file (NULL: no path). `who`
+ * is the node name in the writer's own lines (log_line.h). Returns false if the system lacks the
+ * memory or cannot start the process. Call this before opening locks or sockets that must close
+ * when this process ends: the writer would inherit them, and keep them open for a moment even if
+ * this process ends. */
 bool log_writer_start(struct log_writer *w, int fd, const char *path, const char *who);
-/* Hand over whole lines. Returns how many bytes the pipe had room for. If errno is EPIPE after
- * fewer than `len` bytes, the writer was killed. */
+/* Hand over whole lines. Returns how many bytes the pipe had room for. If the result is less than
+ * `len` and errno is EPIPE, the writer was killed. */
 size_t log_writer_pass(struct log_writer *w, const char *lines, size_t len);
 /* Have the writer reopen `path` once it has written all earlier lines. Does not wait for it. */
 void log_writer_reopen(struct log_writer *w);
-/* Wait until the writer has written all that was handed over, or lost it, for `ms` at most. */
+/* Wait at most `ms` until the writer has written, or lost, all lines that were handed over. */
 void log_writer_wait(const struct log_writer *w, unsigned ms);
-/* Close this end of the pipe. The writer ends when all others are closed, too. */
+/* Close this process's end of the pipe. The writer ends when all processes have closed theirs. */
 void log_writer_leave(struct log_writer *w);
 
 #endif

@@ -10,7 +10,7 @@
 
 const struct measure_word measure_switch[] = {{"off", 0}, {"on", 1}, {NULL, 0}};
 
-/* Units of time, from the smallest on, in the order of enum measure_unit. */
+/* Units of time, smallest first, in the order of enum measure_unit. */
 static const struct scale {
     const char *name;
     uint32_t ms;
@@ -137,8 +137,8 @@ const char *measure_wants(struct arena *a, const struct measure *m)
     return words[0] == '\0' ? others : arena_printf(a, "%s, or %s", words, others);
 }
 
-/* Get `number` in the largest unit that makes it whole, such as "3 min" for 180000 ms; NULL if that
- * is the unit of `m`. */
+/* Get `number` as a whole number of the largest possible unit, such as "3 min" for 180000 ms.
+ * Returns NULL if that unit is the unit of `m`. */
 static const char *in_larger_unit(struct arena *a, const struct measure *m, int64_t number)
 {
     const struct scale *own = scale_of(m->unit), *best = own;

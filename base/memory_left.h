@@ -4,9 +4,10 @@
 
 #include <stdint.h>
 
-/* Get how many bytes the machine has available, or a cgroup of this process may still take,
- * whichever is less. A limit that cannot be read does not count. `root`: "", or for tests the
- * folder that has `proc` and `sys`. It reads files, so do not call it on the loop. */
+/* Get the smaller of two amounts, in bytes: the machine's available memory, and the memory that the
+ * cgroups of this process may still take. A limit that cannot be read is ignored. `root` is "", or
+ * in tests the folder that contains `proc` and `sys`. The function reads files, so do not call it
+ * on the loop. */
 uint64_t memory_left(const char *root);
 
 #endif

@@ -8,16 +8,17 @@ enum {
     STEADY = 1000,           /* Reading the clocks may take 1/STEADY of the span measured. */
 };
 
-/* Get by how much the counter may run ahead of the clock before this counts as a pause. It also
- * runs ahead while the clock is slewed, and after a migration to a host with a faster counter. A
- * pause that is shorter than the tolerance goes unseen, so the tolerance has a limit. */
+/* Get how far the counter may run ahead of the clock before the difference counts as a pause. Even
+ * without a pause, the counter runs ahead while the clock is slewed, and after a migration to a
+ * host with a faster counter. A pause that is shorter than the tolerance goes unseen, so the
+ * tolerance has a limit. */
 static double tolerance_ns(double span_ns)
 {
     return PAUSE_MS_MIN * 1e6 + (span_ns < SPAN_NS_MAX ? span_ns : SPAN_NS_MAX) / 8;
 }
 
-/* Return whether neither reading of the clocks was interrupted for long, compared with the span
- * between them. */
+/* Return whether both readings of the clocks were quick, compared with the time between them. A
+ * slow reading was interrupted. */
 static bool is_steady(const struct pause_look *last, const struct pause_look *now)
 {
     uint64_t looked = (last->after - last->before) + (now->after - now->before);
@@ -30,8 +31,8 @@ uint64_t pause_weigh(struct pause_meter *m, const struct pause_look *now)
     struct pause_look last = m->last;
     double ns, missed_ns = 0;
 
-    /* This is the first reading, or the counter or the clock began anew: the machine slept, or runs
-     * on another host. */
+    /* Start over if this is the first reading, or if the counter or the clock went back. They go
+     * back if the machine slept, or now runs on another host. */
     if (last.after == 0 || now->before < last.after || now->boot_ns < last.boot_ns) {
         m->last = *now;
         return 0;

@@ -6,9 +6,10 @@
  * counter has counted and the clock has not. A machine that was saved and restored, or migrated,
  * gets its counter back as it was: such a pause is not seen here (docs/internals/consistency.md).
  *
- * pause_look() reads a few clocks and makes no system call. It never reports more than was missed,
- * whatever interrupts it. It reports no pause of up to PAUSE_MS_MIN, or of up to PAUSE_MS_UNSEEN if
- * the last call was long ago. Each thread needs a meter of its own. */
+ * pause_look() reads a few clocks and makes no system call. Even if it is interrupted, it never
+ * reports more time than the clock has missed. It does not report a pause of up to PAUSE_MS_MIN. If
+ * the last call was long ago, that limit rises to PAUSE_MS_UNSEEN. Each thread needs a meter of its
+ * own. */
 #ifndef HOLDFAST_BASE_PAUSE_H
 #define HOLDFAST_BASE_PAUSE_H
 

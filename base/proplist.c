@@ -81,8 +81,8 @@ static bool sz_is_valid(const uint8_t *s, size_t len, enum proplist_width width)
            proplist_text_is_valid(s, len, width);
 }
 
-/* True for any number of strings that are not empty, followed by an empty one. If there are none,
- * the empty string may come once or, as some programs write it, twice. */
+/* True if `s` is a sequence of non-empty strings, followed by an empty string. If the sequence has
+ * no strings, accept one empty string or two: some programs write two. */
 static bool multi_sz_is_valid(const uint8_t *s, size_t len, enum proplist_width width)
 {
     const size_t nul = (size_t)width;
@@ -199,8 +199,8 @@ uint32_t proplist_open(const void *data, size_t len, enum proplist_width width,
     return 0;
 }
 
-/* Check the bounds again on the way. That costs little, and no reader depends on a check that
- * another function made. */
+/* Check the bounds again while reading. The check costs little, and this way no reader depends on a
+ * check that another function made. */
 bool proplist_next(struct proplist *list, struct proplist_property *ret)
 {
     struct cursor c = {list->at, list->left};

@@ -10,8 +10,8 @@
  * bytes (`pad`) up to the next multiple of 4. Two layouts differ only in the width of characters
  * (base/proplist_text.h).
  *
- * No input makes a function read outside of it, and no input needs to be aligned. What is refused,
- * with which code:
+ * The functions never read outside of their input, and the input need not be aligned. They refuse
+ * bad input with these codes:
  *
  *     ERROR_INVALID_PARAMETER   no list at all: NULL with a length, 1 to 3
  *       (87)                    bytes, more than PROPLIST_BYTES_MAX
@@ -28,9 +28,9 @@
  *                               on after one; a list in a list that is
  *                               malformed or deeper than PROPLIST_DEPTH_MAX
  *
- * NULL or anything with length 0 is a list without properties, as is a count of
- * 0. Names are equal if they differ in the case of A to Z only; of equal names
- * the first counts. Any thread. */
+ * Input of length 0, even NULL, is a list without properties. So is a list with a count of 0. Names
+ * are compared without regard to the case of A to Z. If a name is repeated, the first one counts.
+ * Any thread. */
 #ifndef HOLDFAST_BASE_PROPLIST_H
 #define HOLDFAST_BASE_PROPLIST_H
 
@@ -103,8 +103,8 @@ bool proplist_name_is(const struct proplist_property *property, const char *name
 /* Get the name as UTF-8, in `arena`. */
 char *proplist_name(const struct proplist_property *property, struct arena *arena);
 
-/* Typed access. Each returns 0, or ERROR_CLUSTER_PROPERTY_DATA_TYPE_MISMATCH if
- * the value is of another type, with nothing written. */
+/* Typed access. Each function returns 0 on success. If the value has another type, it writes
+ * nothing and returns ERROR_CLUSTER_PROPERTY_DATA_TYPE_MISMATCH. */
 uint32_t proplist_value_dword(const struct proplist_value *value, uint32_t *ret);
 uint32_t proplist_value_ularge(const struct proplist_value *value, uint64_t *ret);
 /* SZ, EXPAND_SZ or EXPANDED_SZ, as UTF-8. */
@@ -137,10 +137,10 @@ struct proplist_builder {
 void proplist_builder_init(struct proplist_builder *b, enum proplist_width width);
 void proplist_builder_release(struct proplist_builder *b);
 
-/* Append one property; texts and names are UTF-8. A property that has the same name already is not
- * replaced. Each returns 0; or ERROR_INVALID_PARAMETER, with `b` unchanged, if a name is empty, a
- * text is not valid UTF-8, a string of a MULTI_SZ is empty, or the list would become longer than
- * PROPLIST_BYTES_MAX. */
+/* Append one property; texts and names are UTF-8. An existing property of the same name is not
+ * replaced. Each function returns 0 on success. It returns ERROR_INVALID_PARAMETER and leaves `b`
+ * unchanged if a name is empty, a text is not valid UTF-8, a string of a MULTI_SZ is empty, or the
+ * list would become longer than PROPLIST_BYTES_MAX. */
 uint32_t proplist_add_dword(struct proplist_builder *b, const char *name, uint32_t value);
 uint32_t proplist_add_ularge(struct proplist_builder *b, const char *name, uint64_t value);
 uint32_t proplist_add_sz(struct proplist_builder *b, const char *name, const char *value);
@@ -148,8 +148,9 @@ uint32_t proplist_add_multi_sz(struct proplist_builder *b, const char *name,
                                const char *const *strings, size_t count);
 uint32_t proplist_add_binary(struct proplist_builder *b, const char *name, const void *data,
                              size_t len);
-/* Append a property with `count` values, at least 1, which are copied unchanged and must have the
- * layout of `b`. Also returns ERROR_INVALID_DATA if a reader would refuse one of them. */
+/* Append a property with `count` values; `count` is at least 1. The values are copied unchanged and
+ * must have the layout of `b`. Also returns ERROR_INVALID_DATA if a reader would refuse one of
+ * them. */
 uint32_t proplist_add_values(struct proplist_builder *b, const char *name,
                              const struct proplist_value *values, size_t count);
 
@@ -157,8 +158,8 @@ uint32_t proplist_add_values(struct proplist_builder *b, const char *name,
  * their width, everything else is copied, padding becomes zero. If `data` has no bytes, nothing is
  * appended.
  *
- * Returns 0, the code of proplist_check(), or ERROR_INVALID_PARAMETER if the
- * result would be longer than PROPLIST_BYTES_MAX; `out` is unchanged then. */
+ * Returns 0, the code of proplist_check(), or ERROR_INVALID_PARAMETER if the result would be longer
+ * than PROPLIST_BYTES_MAX. On any error, `out` is unchanged. */
 uint32_t proplist_convert(const void *data, size_t len, enum proplist_width from,
                           enum proplist_width to, struct bytes *out);
 

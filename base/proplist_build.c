@@ -67,7 +67,7 @@ void proplist_builder_release(struct proplist_builder *b)
     bytes_release(&b->bytes);
 }
 
-/* Append a text and its NUL. A text that is longer than a whole list may be is refused without
+/* Append a text and its NUL. If the text alone is longer than PROPLIST_BYTES_MAX, refuse it without
  * copying it. */
 static bool put_text(struct proplist_builder *b, const char *utf8)
 {

@@ -2,11 +2,11 @@
  * a reset of the machine is sure to end it (resources/monitor/self_fencing.h). The mark tells this
  * to a daemon that finds its monitor dead.
  *
- * Invariant: the mark is set before the watchdog is held for such a resource, and stays until none
- * of them is left or the machine is reset. So if the mark is set and the monitor's lock is free,
- * such a resource may still run, and a watchdog may count down for it. Until the machine has
- * rebooted, the daemon starts no other monitor, since that might feed or close the watchdog, and
- * does not report that the resources have ended.
+ * Invariant: the mark is set before the watchdog is held for such a resource, and stays until no
+ * such resource is left or the machine is reset. So if the mark is set and the monitor's lock is
+ * free, such a resource may still run, and a watchdog may count down for it. Until the machine has
+ * rebooted, the daemon does not report that the resources have ended. It also starts no new
+ * monitor, since a new monitor might feed or close the watchdog.
  *
  * The mark is a symbolic link whose text is the id of the boot, so a reboot makes it void. It is a
  * link because creating one is atomic and does not wait for the disk. Any thread. */

@@ -6,8 +6,8 @@
 
 enum { VERSION_BYTES_MAX = 63 };
 
-/* Get the version and, where the linker gave the program a build id, its first 8 digits: "0.1.0
- * 3f2a91bc". The text is equal on two machines if they run the same build. */
+/* Get the version, followed by the first 8 digits of the build id if the linker gave the program
+ * one: "0.1.0 3f2a91bc". The text is equal on two machines if they run the same build. */
 void program_version(char ret[VERSION_BYTES_MAX + 1]);
 
 #endif

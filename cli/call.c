@@ -22,16 +22,16 @@ enum {
     PAUSE_MS_MIN = 20, /* Pause before reconnecting after a broken connection. */
     PAUSE_MS_MAX = 500,
     ASKED_AGAIN_MAX = 5, /* Repeats of a read that is answered with ERROR_RETRY. */
-    /* The client waits longer than the node by this time. So it gets the node's answer, which tells
-     * why the node gave up. */
+    /* The client waits this much longer than the node, so that it still gets the node's answer,
+     * which tells why the node gave up. */
     GRACE_MS = 250,
     /* Give up if the only known node closes each connection without an answer for this long. A
      * restart takes less. */
     ENDS_MS = 4000,
     /* Longest wait for an answer, if there are other nodes to ask. */
     ATTEMPT_MS = 6000,
-    /* The same in the first round: a node that is just starting behind a published port accepts a
-     * connection and does not answer. */
+    /* Longest wait for an answer in the first round: a node that is just starting behind a
+     * published port accepts a connection and does not answer. */
     ATTEMPT_FIRST_MS = 1000,
 };
 
@@ -133,9 +133,9 @@ static bool attempt(struct cli *cli, const struct call *call, struct once *once,
             once_note(once, outcome->code);
     }
     outcome->message = message == NULL ? "" : text_clean(a, message, strlen(message));
-    /* RPC_S_CALL_FAILED (1726) from a node means that it lost its own connection to the leader: try
-     * again, as if our connection had broken. ERROR_TIMEOUT is the node's answer if it comes before
-     * our own time is over. */
+    /* RPC_S_CALL_FAILED (1726) from a node means that the node lost its own connection to the
+     * leader: try again, as if our connection had broken. If ERROR_TIMEOUT comes before our own
+     * time-out, it is the node's answer. */
     outcome->from_node = outcome->code != RPC_S_CALL_FAILED &&
                          (outcome->code != ERROR_TIMEOUT || clock_boot_ms() < give_up_ms);
     if (outcome->from_node && (outcome->code == RPC_S_CALL_FAILED_DNE ||
@@ -178,9 +178,10 @@ bool code_is_of_node_state(uint32_t code)
            code == ERROR_CLUSTER_NODE_NOT_READY || code == ERROR_CLUSTER_NODE_SHUTTING_DOWN;
 }
 
-/* Connect to another node if the last one could not do the call because it is cut off, stops or
- * hangs. Returns whether to repeat the call there. Each node is asked once (`asked` has a bit for
- * each that was); when none is left, a node that did not answer is asked again. */
+/* Connect to another node if the last one could not serve the call because it is cut off, is
+ * stopping or hangs. Returns whether to repeat the call on the new connection. Each node is asked
+ * once; `asked` has one bit for each node already asked. When all nodes have been asked, start
+ * over, but only if the last node did not answer. */
 static bool may_ask_another(struct cli *cli, const struct call_outcome *o, struct arena *a,
                             unsigned *asked)
 {
@@ -342,8 +343,8 @@ const char *resource_plain_name(const char *words)
     return slash == NULL ? words : slash + 1;
 }
 
-/* Find how much of GROUP/NAME is the group: both parts may have slashes in their names, so the
- * longest existing group counts. */
+/* Find the length of GROUP in GROUP/NAME. Both names may contain slashes, so take the longest
+ * prefix that is the name of an existing group. */
 static int find_group(struct cli *cli, const char *words, size_t *ret_len)
 {
     struct arena *a = &cli->arena;

@@ -8,7 +8,7 @@
 #include "net/msgpack.h"
 
 enum { CALL_TIMEOUT_MS = 30000 }; /* Without --timeout. */
-/* As `limit` of events.list, it gets all events: the cluster keeps fewer. */
+/* Pass this as `limit` of events.list to get all events: the cluster keeps fewer than this. */
 enum { EVENTS_LIMIT_MAX = 1000 };
 
 /* ------------------------------------------------------------- parameters */
@@ -19,8 +19,9 @@ struct call {
     struct bytes pairs; /* Encoded keys and values so far. */
     uint32_t pair_count;
     struct msgpack_sink to; /* Appends to `pairs`: the struct must stay where it is. */
-    /* The call begins something that is refused if it is begun twice, and has no `client`. So wait
-     * for the first node's answer until the time is over, even if there are other nodes to ask. */
+    /* The call starts an action that the cluster refuses to start twice, and it has no `client` to
+     * mark a repeat. So wait for the first node's answer until the time-out, even if there are
+     * other nodes to ask. */
     bool begins;
     /* Report a refusal with `code` in better words than the node's, or return false. May be
      * NULL. */
@@ -41,8 +42,8 @@ struct sink *call_value(struct call *call, const char *key);
 /* Make `call` and release it. If the connection breaks, reconnect and repeat the same call until
  * its time (--timeout) is over; if no node can be reached at first, fail at once.
  *
- * Returns CLI_DONE with the answer in *ret, in `a`. Otherwise reports the failure, as one of
- * `about` ("group DemoGroup"), and returns the exit status. */
+ * Returns CLI_DONE with the answer in *ret, in `a`. Otherwise reports the failure and returns the
+ * exit status. `about` names the subject of the report, such as "group DemoGroup". */
 int cli_call(struct cli *cli, struct call *call, const char *about, struct arena *a,
              const struct value **ret);
 /* Parameters of a call that lists groups or resources, in pages, since there may be tens of
@@ -70,8 +71,8 @@ void cli_tell_silent(const struct cli *cli);
 /* Read the resource `words`, NAME or GROUP/NAME. Fails if it is not in GROUP. Returns as
  * cli_call(). */
 int cli_read_resource(struct cli *cli, const char *words, const struct value **ret);
-/* Fail if `resource`, an answer, is not in `group`; NULL: it may be in any. `about` as in
- * cli_call(). */
+/* Fail if `resource`, as read from the cluster, is not in `group`. If `group` is NULL, accept any
+ * group. `about` is as in cli_call(). */
 int cli_check_group(struct cli *cli, const char *about, const char *group,
                     const struct value *resource);
 /* Split GROUP/NAME; *ret_group is NULL if only a name was given. If there is more than one slash,
@@ -87,13 +88,15 @@ int cli_check_resource(struct cli *cli, const char *words, const char **ret_name
 
 /* Read without reporting an error, for details in another report. NULL: no answer. */
 const struct value *cli_read_quietly(struct cli *cli, const char *method, const char *name);
-/* Make the read `call` likewise, with `stale` if --stale is given, and release it. */
+/* Make the read `call` without reporting an error, and release it. Adds `stale` if --stale is
+ * given. */
 const struct value *cli_call_quietly(struct cli *cli, struct call *call);
-/* Read likewise the events of the command `index` and of all later ones: an array, or NULL. */
+/* Read the events of command `index` and of all later commands, without reporting an error. Returns
+ * an array, or NULL. */
 const struct value *cli_read_events_quietly(struct cli *cli, uint64_t index);
 
-/* Say on standard error how old the answer to a command with --stale is, unless there is a
- * majority. */
+/* For a command with --stale: if there is no majority, say on standard error how old the answer
+ * is. */
 void cli_tell_copy(struct cli *cli);
 
 /* --------------------------------------------------------------- settings */
@@ -114,12 +117,12 @@ struct setting {
 /* Parse PROP=VALUE into `a`. Returns NULL, or what is wrong (in `a`). */
 const char *setting_parse(struct arena *a, const char *text, struct setting *ret);
 /* Add the PROP=VALUE words of the command line as `properties`; a PROP that is repeated becomes a
- * list. Without any, nothing is added. Returns CLI_DONE, or CLI_USAGE after reporting what is
- * wrong. */
+ * list. If there are no such words, nothing is added. Returns CLI_DONE, or CLI_USAGE after
+ * reporting what is wrong. */
 int cli_add_properties(struct cli *cli, struct call *call);
-/* Add the parameter `instructions`, a property list in the 16-bit layout with the --set options,
- * and the parameter `flags`, to which --ignore-locked adds its own. Returns as
- * cli_add_properties(). */
+/* Add two parameters. `instructions` holds the --set options, as a property list in the 16-bit
+ * layout. `flags` holds the argument `flags`, plus the flag for --ignore-locked if that option is
+ * given. Returns as cli_add_properties(). */
 int cli_add_instructions(struct cli *cli, struct call *call, uint32_t flags);
 
 /* Parse the duration of an option: a number of seconds, or a number with a unit of base/measure.h
@@ -162,8 +165,8 @@ struct change {
     const char *name;
     const char *doing; /* Said if the operation has begun: "going offline". */
     const char *done;  /* Said if nothing is left to do: "already offline". */
-    /* Get words instead of `done`, if the answer to the command at `index` leaves open what has
-     * happened. May be NULL. */
+    /* Get the text to print instead of `done`, for a command whose answer does not show what has
+     * happened. `index` is the index of the command. May be NULL. */
     const char *(*find_done)(struct cli *cli, const struct change *change, uint64_t index);
     /* Print warnings about an operation that has begun or is queued; not called with --json. May be
      * NULL. */
@@ -179,8 +182,8 @@ struct change {
  * node may still run it. */
 const char *change_find_offline(struct cli *cli, const struct change *change, uint64_t index);
 
-/* Report that an operation of the group is under way, if that is why a call failed with
- * ERROR_INVALID_STATE (5023), and how to wait for its end or cancel it. cli_change() uses this for
+/* If a call failed with ERROR_INVALID_STATE (5023) because an operation of the group is under way,
+ * report that. Also tell how to wait for the operation or cancel it. cli_change() uses this for
  * calls that have no other `explain`. */
 bool explain_busy(struct cli *cli, uint32_t code);
 
@@ -195,10 +198,11 @@ int cli_change(struct cli *cli, struct call *call, int status, const struct chan
 int cli_read_logs(struct cli *cli, const char *resource, const char *node, unsigned lines,
                   const struct value *after, struct arena *a, const struct value **ret);
 
-/* How long --wait sees a service stay Online after a move, if it cannot tell when it is ready. */
+/* If a service cannot tell when it is ready, --wait checks after a move that the service stays
+ * Online for this long. */
 enum { MOVE_PROOF_MS = 1000 };
 
-/* Follow operation `operation` to its end. `begun_ms` by clock_boot_ms(). */
+/* Follow operation `operation` to its end. `begun_ms` is a reading of clock_boot_ms(). */
 int cli_wait(struct cli *cli, const struct change *change, uint64_t operation, uint64_t begun_ms);
 
 #endif

@@ -124,8 +124,8 @@ void candidates_fence_agents(const struct candidates *c)
 
 /* ----------------------------------------------------------------- properties */
 
-/* Offer the properties of a type, without those in `set`; if `set` is NULL, also the common ones of
- * all resources. */
+/* Offer the properties of a type, except those in `set`. If `set` is NULL, also offer the
+ * properties that all resources have. */
 static void take_type(const struct candidates *c, const char *type, const struct value *set)
 {
     const struct value *answer = ask(c, "type.get", type);

@@ -6,9 +6,9 @@
 #include "base/measure.h"
 #include "cli/cli.h"
 
-/* The receiver of the words. All questions to the cluster together take at most half a second; if
- * it does not answer, there are no words. The caller sets cli->quiet, so that no error is reported.
- * The words live as long as the run. */
+/* The receiver of the words. All calls to the cluster together take at most half a second. If the
+ * cluster does not answer, there are no words. The caller sets cli->quiet, so that no error is
+ * reported. The words live as long as the run. */
 struct candidates {
     struct cli *cli;
     const char *prefix; /* Words without this prefix may be skipped; "" asks for all. */
@@ -20,8 +20,8 @@ struct candidates {
 void candidates_of_kind(const struct candidates *c, enum word_kind kind);
 void candidates_fence_devices(const struct candidates *c);
 void candidates_fence_agents(const struct candidates *c);
-/* The properties of the object that the command line is about; if it does not exist yet, those that
- * it will have. */
+/* Find the properties of the object that the command line is about. If the object does not exist
+ * yet, find the properties that it will have. */
 void candidates_properties(const struct candidates *c);
 /* Get the words that this property may have instead of a number; NULL if it has none. */
 const struct measure *candidates_words(const struct candidates *c, const char *property);

@@ -120,8 +120,9 @@ static int read_owner(struct cli *cli, const char **ret)
     return status;
 }
 
-/* A move answers 0 both if the group is at the target already, and if it has changed its owner at
- * once, because nothing of it runs. The index of the group's placement tells these apart. */
+/* Find out whether the group has moved. A move answers 0 in two cases: the group was at the target
+ * already, or nothing of it runs and so it changed its owner at once. The index of the group's
+ * placement tells the two cases apart. */
 static const char *find_moved(struct cli *cli, const struct change *change, uint64_t index)
 {
     const struct value *group, *why;
@@ -137,8 +138,9 @@ static const char *find_moved(struct cli *cli, const struct change *change, uint
                           : change->done;
 }
 
-/* Warn of the first resource whose failure at the target --return-on-error will hardly see: it is
- * Online as soon as it is started, and with that the move is over. */
+/* Warn about the first resource that cannot tell when it is ready. Such a resource is Online as
+ * soon as it is started, and that ends the move. So --return-on-error will hardly ever see it fail
+ * at the target. */
 static void tell_unready(struct cli *cli)
 {
     const struct value *group = cli_read_quietly(cli, "group.get", cli->operand);

@@ -17,13 +17,13 @@ struct drain {
     struct cli *cli;
     const char *about; /* "node n1" */
     uint64_t begun_ms;
-    struct arena answers; /* Of the last poll only: a wait may be long. */
+    struct arena answers; /* Holds only the last poll's answers: a wait may be long. */
     const struct value *node;
     /* The groups that the node owns or that have left it; NULL: not asked yet. */
     const struct value *left;
     uint64_t changed; /* Index of the last change of a group that has left. */
-    uint64_t rest_ms; /* When all were first seen at rest after that change; 0: not yet. */
-    bool needs_proof; /* One of them has a service that cannot tell when it is ready. */
+    uint64_t rest_ms; /* When all groups were first seen at rest after `changed`; 0: not yet. */
+    bool needs_proof; /* A group that left has a service that cannot tell when it is ready. */
 };
 
 static bool is_elsewhere(const struct drain *d, const struct value *group)
@@ -48,8 +48,8 @@ static bool is_on_its_way(const struct value *group)
     return value_is_str(value_get(group, "state"), "Pending") || recovers;
 }
 
-/* Find a group that has left the node, but is_on_its_way() on its new one. The drain itself is over
- * once all groups have left. */
+/* Find a group that has left the node, but for which is_on_its_way() is still true on its new node.
+ * The drain itself is over once all groups have left. */
 static const struct value *find_on_its_way(const struct drain *d)
 {
     for (uint32_t i = 0; d->left != NULL && i < d->left->len; i++)
@@ -89,8 +89,9 @@ static bool has_unready(const struct drain *d)
     return false;
 }
 
-/* Returns whether the groups that have left have stayed as they are for long enough, as after a
- * single move (wait.c). Call it only while none is_on_its_way(). */
+/* Returns whether the groups that have left the node have been unchanged for long enough. wait.c
+ * makes the same check after a single move. Call this only while is_on_its_way() is false for all
+ * of these groups. */
 static bool is_proved(struct drain *d)
 {
     uint64_t now_ms = clock_boot_ms(), changed = 0;

@@ -7,8 +7,9 @@
 #include "cli/call.h"
 #include "cli/output.h"
 
-/* Add the name of the resource to `call`, and make the change. Only now ask the cluster whether the
- * resource is in GROUP/: a wrong command line is refused before, without any call. */
+/* Add the name of the resource to `call`, and make the change. Check only here that the resource is
+ * in the given GROUP: that check asks the cluster, and a wrong command line must be refused first,
+ * without any call. */
 static int finish_checked(struct cli *cli, struct call *call, int status, struct change *change)
 {
     if (status == CLI_DONE)
@@ -125,8 +126,8 @@ int run_resource_fail(struct cli *cli)
                           &(struct change){.doing = "being failed", .done = "failed as asked"});
 }
 
-/* Get the next resource that --on names, from *at on: the text is `web`, `group/web`, or an
- * expression with each name in brackets. NULL: there are no more. */
+/* Get the next resource that --on names, starting at *at. The text of --on is `web`, `group/web`,
+ * or an expression with each name in brackets. NULL: there are no more. */
 static const char *next_needed(struct cli *cli, const char **at)
 {
     const char *start = strchr(*at, '[');

@@ -204,8 +204,8 @@ static inline bool cli_has(const struct cli *cli, enum option_id id)
 int cli_parse(struct cli *cli, int argc, char *const argv[]);
 
 /* Like cli_parse(), for words that are still being typed: takes what it understands and reports
- * nothing. *ret_awaited is the option whose argument the next word is; OPTION_COUNT: none. Returns
- * whether the cluster's address is known. */
+ * nothing. If the next word is the argument of an option, *ret_awaited is that option; otherwise it
+ * is OPTION_COUNT. Returns whether the cluster's address is known. */
 bool cli_parse_leniently(struct cli *cli, int argc, char *const argv[],
                          enum option_id *ret_awaited);
 /* Get the option that `word` ("--name" or "--name=value") names; OPTION_COUNT if none. *ret_value
@@ -220,9 +220,9 @@ void cli_complete(struct cli *cli, int count, char *const words[]);
 
 /* ----------------------------------------------------------------- errors */
 
-/* Report on standard error that the run failed, as text or, with --json, as one JSON document:
- * `about` ("group DemoGroup", or NULL), the message, the code with its name, and what to do
- * (`advice` NULL: what the table of codes advises). */
+/* Report on standard error that the run failed. The report is text or, with --json, one JSON
+ * document. It has `about` ("group DemoGroup", or NULL), the message, the code with its name, and
+ * `advice`. If `advice` is NULL, the advice comes from the table of codes. */
 void cli_report(struct cli *cli, const char *about, uint32_t code, const char *message,
                 const char *advice);
 /* Report a wrong command line, pointing to --help. Returns CLI_USAGE. */
@@ -237,7 +237,7 @@ int run_wait_resource(struct cli *cli);
 int run_wait_node(struct cli *cli);
 int run_wait_nodes(struct cli *cli);
 int run_wait_idle(struct cli *cli);
-/* The states that the command of `cli` can wait for; NULL after the last. */
+/* Get the states that the command of `cli` can wait for. The list ends with NULL. */
 const char *const *wait_states(const struct cli *cli);
 int run_cluster_get(struct cli *cli);
 int run_cluster_set(struct cli *cli);

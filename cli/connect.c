@@ -15,8 +15,9 @@
 
 enum {
     PORT_DEFAULT = 7400,
-    /* Longest waits for a connection: to the only known node; to one of several; and to one of
-     * several in the first round, since a node that runs answers within that time. */
+    /* Longest waits for a connection. CONNECT_ONLY_MS applies if only one node is known, and
+     * CONNECT_MS if there are several. CONNECT_FIRST_MS applies to the first round over several
+     * nodes: a running node answers within that time. */
     CONNECT_ONLY_MS = 5000,
     CONNECT_MS = 2000,
     CONNECT_FIRST_MS = 300,
@@ -82,9 +83,9 @@ static unsigned at_most(unsigned ms, unsigned most)
     return ms < most ? ms : most;
 }
 
-/* Try to connect to the node cli->asked. On failure *ret_why (in `a`) gets the reason appended, and
- * *ret_late tells whether `timeout_ms` ran out: a node that refuses the connection does so at
- * once. */
+/* Try to connect to the node cli->asked. On failure, append the reason to *ret_why (in `a`).
+ * *ret_late tells whether `timeout_ms` ran out. It is false if the node refuses the connection,
+ * since a refusal comes at once. */
 static uint32_t connect_to_one(struct cli *cli, unsigned timeout_ms, struct arena *a,
                                const char **ret_why, bool *ret_late)
 {

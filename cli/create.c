@@ -2,10 +2,10 @@
  *
  *     check file, folder, address -> write file -> start daemon -> wait for its answer
  *
- * Everything that can be refused is refused before anything is changed. If the data folder cannot
- * be made then, or the daemon does not answer, the command undoes its changes, so that it can be
- * given again. Once the daemon has answered, nothing is undone: other nodes may have joined the
- * cluster. */
+ * Everything that can be refused is refused before anything is changed. If a later step fails (the
+ * data folder cannot be made, or the daemon does not answer), the command undoes its changes, so
+ * that it can be run again. Once the daemon has answered, nothing is undone: other nodes may have
+ * joined the cluster. */
 #include <string.h>
 #include <time.h>
 #include <unistd.h>
@@ -91,9 +91,9 @@ static int check_folder(struct join *j)
 
 /* ------------------------------------------------------------------ its address */
 
-/* Listen at another address of this machine if --address has a name that means a loopback address
- * here. The name is right for the other nodes, but a daemon that knows no other node yet would
- * listen on the loopback address, where they cannot reach it. */
+/* If the name in --address resolves to a loopback address on this machine, listen at another
+ * address of this machine. The name is right for the other nodes. But a daemon that knows no other
+ * node yet would listen on the loopback address, where the other nodes cannot reach it. */
 static void listen_for_others(struct join *j, const struct address *given, const struct choice *c)
 {
     char text[300];
@@ -161,8 +161,8 @@ static int wait_for_answer(struct join *j)
 }
 
 /* Undo the changes. The order matters: if this is interrupted, no daemon starts on what is left.
- * All that the daemon has written must go, even an identity alone: that is left if the daemon is
- * stopped early. */
+ * Set aside all that the daemon has written, even if that is only its identity, as happens if the
+ * daemon is stopped early. */
 static void take_back(struct join *j)
 {
     join_stop(j);
@@ -175,8 +175,9 @@ static void take_back(struct join *j)
     }
 }
 
-/* Without the folder the configuration file must not stay: the command could not be given again,
- * and the next boot would start a daemon on it. */
+/* Allow the daemon to found the cluster. If the folder cannot be prepared, remove the configuration
+ * file. Otherwise the command could not be run again, and the next boot would start a daemon with
+ * that file. */
 static int let_found(struct join *j)
 {
     int status = join_let_found(j);

@@ -10,7 +10,7 @@
 #include "groupmgr/names.h"
 #include "net/client.h"
 
-/* After so long without an event, a follower with several addresses checks its node. */
+/* If --follow has several addresses and gets no event for this long, it checks its node. */
 enum { NOTIFICATION_WAIT_MS = 3000 };
 
 /* "2026-01-31 12:00:00.123  group DemoGroup  Online -> Pending on n1  a client asked" */
@@ -68,7 +68,7 @@ static int list_events(struct cli *cli, const struct moment *since, const struct
 
 /* ----------------------------------------------------------------- follow */
 
-/* Print one JSON document a line: the array of a stream would have no end. */
+/* With --json, print one document per line: a single array for the stream would never end. */
 static void follow_show(const struct cli *cli, struct arena *a, const struct value *event)
 {
     json_t *j;
@@ -110,10 +110,10 @@ static unsigned patience_ms(const struct cli *cli)
     return cli->deadline_ms > now_ms ? (unsigned)(cli->deadline_ms - now_ms) : 0;
 }
 
-/* Print events as they arrive. Returns true once the connection breaks or its node is to be
- * checked, false once --timeout is over. All events of one command have its index. So an event is
- * new if its index is above the *since with which this was called, even if it is not above the last
- * one printed. */
+/* Print events as they arrive. Returns true when the connection breaks or the node must be checked,
+ * and false when --timeout is over. All events of one command have the same index, so a new event
+ * may have the index of the last one printed. Therefore compare each index with the value that
+ * *since had when this function was called. */
 static bool follow_connection(struct cli *cli, uint64_t *since)
 {
     const uint64_t seen = *since;
@@ -141,8 +141,9 @@ static bool follow_connection(struct cli *cli, uint64_t *since)
     return patience_ms(cli) > 0;
 }
 
-/* Connect to a node that has a quorum, if there is one: a node that is cut off accepts a follower,
- * and has nothing to tell. Only a read needs a quorum. */
+/* Connect to a node that has a quorum, if there is one: a node that is cut off accepts
+ * events.follow, but has no events to send. Use a read to find the right node: unlike
+ * events.follow, a read needs a quorum. */
 static void seek_quorum(struct cli *cli)
 {
     const struct value *answer;
@@ -160,8 +161,9 @@ static void seek_quorum(struct cli *cli)
     arena_release(&a);
 }
 
-/* Follow events. If the connection breaks, ask again until --timeout is over or, without it, for as
- * long as one call may take. Then return the failure of that call. */
+/* Follow events. If the connection breaks, subscribe again. Keep trying until --timeout is over;
+ * without --timeout, keep trying for as long as one call may take. If that fails, return the status
+ * of the failed call. */
 static int follow(struct cli *cli, uint64_t since)
 {
     struct timespec pause = {.tv_nsec = 100 * 1000000L};
@@ -181,7 +183,7 @@ static int follow(struct cli *cli, uint64_t since)
     return status;
 }
 
-/* Get the events from `at_ms` on. */
+/* Get the events at or after `at_ms`. */
 static const struct value *events_from(struct arena *a, const struct value *events, uint64_t at_ms)
 {
     struct value *later = arena_alloc(a, sizeof *later);

@@ -14,9 +14,10 @@
 const char refused_node_remedy[] =
     "correct that on the node where it is wrong, and restart holdfastd there";
 
-/* Get the text of a refusal. The node's message only names what it is about ("db", "Demo has 2
- * resources"), which says little alone: put the meaning of the code before it, unless it is there
- * already, and leave out what `about` ("group Demo") says. */
+/* Get the text of a refusal. The node's message only names the subject ("db", "Demo has 2
+ * resources"), which says little by itself. So put the meaning of the code before the message,
+ * unless the message already begins with it. Leave the message out if it only repeats the name in
+ * `about` ("group Demo"). */
 static const char *refusal_text(struct arena *a, const char *about, const struct call_outcome *o)
 {
     const char *text = error_text(o->code);
@@ -56,8 +57,8 @@ static const char *advice_if_unreached(const struct cli *cli, uint32_t code)
            "--connect HOST asks another node";
 }
 
-/* Get advice that fits the command. The table of codes has one advice for all calls; NULL takes
- * that. */
+/* Get advice that fits the command. Returns NULL to use the general advice from the table of
+ * codes. */
 static const char *advice_if_refused(struct cli *cli, const struct call_outcome *o)
 {
     const struct command *c = cli->command;
@@ -80,7 +81,8 @@ static const char *advice_if_refused(struct cli *cli, const struct call_outcome 
             return NULL;
         return arena_printf(a, "holdfast %s %s --help", c->noun, c->verb);
     case ERROR_INVALID_STATE:
-        /* Only groups and resources are ever Pending, and a cancel needs them to be. */
+        /* The general advice is to wait until the state is no longer Pending. That fits only groups
+         * and resources, and it does not fit a cancel, which needs the state Pending. */
         if (strcmp(c->noun, "fence") == 0)
             return "holdfast fence list";
         if (c->run == run_group_cancel || c->run == run_operation_cancel)

@@ -10,7 +10,7 @@ struct cli;
 /* Exit statuses, a contract with scripts: see docs/cli.md. */
 enum cli_exit {
     CLI_DONE = 0,
-    CLI_FAILED = 1, /* Refused, or ended otherwise than asked for. */
+    CLI_FAILED = 1, /* Refused, or the result is not the one asked for. */
     CLI_USAGE = 2,
     CLI_NO_CLUSTER = 3,
     CLI_TIMED_OUT = 4,
@@ -24,7 +24,7 @@ struct call_outcome {
     const char *message; /* In the arena; "" if none. */
 };
 
-/* What to do if another node refuses the one that was asked. */
+/* Advice for the case that the node we asked is refused by another node. */
 extern const char refused_node_remedy[];
 
 /* Report why the call that concerns `about` failed. Returns an enum cli_exit. */

@@ -20,7 +20,7 @@ static int change_named(struct cli *cli, const char *method, const char *kind, c
 }
 
 /* Convert a time to digits if the parameter is one of the cluster's own. Parameters of the agent
- * stay as typed. Returns NULL, after reporting why, if the text is no time. */
+ * stay as typed. Returns NULL, after reporting why, if the text is not a valid time. */
 static const char *take_value(struct cli *cli, const char *name, const char *text)
 {
     struct property_info info;
@@ -34,7 +34,7 @@ static const char *take_value(struct cli *cli, const char *name, const char *tex
     return NULL;
 }
 
-/* Add all values as text, as typed: a password of digits is no number. */
+/* Add all values as text, as typed: a password of digits must not become a number. */
 static int add_parameters(struct cli *cli, struct call *call)
 {
     struct sink *s;
@@ -246,7 +246,7 @@ int run_fence_test(struct cli *cli)
     for (uint32_t i = 0; i < rows->len; i++)
         show_tested(cli, &rows->items[i]);
     if (rows->len > 0 && !fine) {
-        fflush(cli->io->out); /* The advice comes after the rows, also in a shared pipe. */
+        fflush(cli->io->out); /* Keep the advice after the rows if both share a pipe. */
         fputs("  try: check the parameters in `holdfast fence list`; run the agent by hand, with "
               "them and action=status as lines on its input: it must exit with 0 (on) or 2 (off)\n",
               cli->io->err);

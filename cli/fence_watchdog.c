@@ -1,10 +1,10 @@
-/* `holdfast fence test NODE --watchdog`: has a node reset by its watchdog, and measures how long
- * that takes.
+/* `holdfast fence test NODE --watchdog`: makes the watchdog of a node reset it, and measures how
+ * long that takes.
  *
- * From outside, only the node's answers show that it lives. Its watchdog was fed for the last time
- * before the first answer came, and the node still lived when the last question that it answered
- * was sent. So the node lived for at least the time between the two. If that is too long, the reset
- * was certainly too late. */
+ * From outside, only the node's answers show that it lives. The node's watchdog was last fed before
+ * the first answer arrived. The node was still alive when we sent the last question that it
+ * answered. So after the last feeding, the node lived for at least the time between these two
+ * moments. If that time is too long, the reset was certainly too late. */
 #include <string.h>
 #include <time.h>
 
@@ -19,7 +19,7 @@ struct trial {
     const char *about;
     const char *boot; /* Boot id of the machine before the trial. */
     uint64_t timeout_ms, lasts_ms;
-    uint64_t begun_ms; /* Start of the trial; the next two count from here. */
+    uint64_t begun_ms; /* Start of the trial; `alive_ms` and `back_ms` count from here. */
     uint64_t alive_ms; /* Last sign of life. */
     uint64_t back_ms;  /* First sign of life after the reset; 0: none yet. */
 };

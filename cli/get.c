@@ -26,9 +26,9 @@ static int print_json(struct cli *cli, const struct value *object,
     return json_print(cli, j);
 }
 
-/* Print a value for scripts and for `set`: a text as it is, with its lines and tabs; if there is no
- * value, an empty line and not "-". On a terminal the text is cleaned, so that it cannot control
- * the terminal. */
+/* Print a value so that scripts and `set` can use it. Print a text unchanged, with its newlines and
+ * tabs. If there is no value, print an empty line and not "-". On a terminal the text is cleaned,
+ * so that it cannot control the terminal. */
 static void print_one(struct cli *cli, const struct value *v)
 {
     if (v->type == VALUE_STR && !isatty(fileno(cli->io->out)))

@@ -30,8 +30,8 @@ static void find_verb(struct arena *a, const char *noun, const char *verb, struc
     for (unsigned i = 0; i < command_count; i++) {
         const struct command *c = &commands[i];
 
-        /* `what-if` and `wait` have verbs or nouns of other commands: nobody who leaves out the
-         * noun means them. */
+        /* If the noun was left out, skip `what-if` and `wait`. Their verbs repeat the verbs or
+         * nouns of other commands, and the user means those other commands. */
         if (c->verb == NULL || strcmp(c->verb, verb) != 0 ||
             (noun != NULL ? strcmp(c->noun, noun) != 0
                           : strcmp(c->noun, "what-if") == 0 || strcmp(c->noun, "wait") == 0))

@@ -5,8 +5,9 @@
 
 #include "cli/cli.h"
 
-/* Get "; did you mean `holdfast group offline`?", for the end of a message; "" if no command has
- * the verb `word` or one that means the same. `noun` NULL: with any noun. */
+/* Get "; did you mean `holdfast group offline`?", for the end of a message. Returns "" if no
+ * command has the verb `word` or a verb that means the same. If `noun` is NULL, search the commands
+ * of all nouns. */
 const char *habit_text(struct arena *a, const char *noun, const char *word);
 
 #endif

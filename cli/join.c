@@ -70,8 +70,8 @@ static bool still_lives(struct join *j)
     return false;
 }
 
-/* Refuse to join if a running daemon is in the way. A daemon that this command started earlier is
- * fine. */
+/* Refuse to join if a running daemon is in the way. A daemon that an earlier run of this command
+ * started is fine. */
 static int check_running(struct join *j)
 {
     struct arena *a = &j->cli->arena;
@@ -81,7 +81,7 @@ static int check_running(struct join *j)
     if (replaces ? j->running && j->rejoins : !j->running || j->file_exists)
         return CLI_DONE;
     if (replaces && !still_lives(j)) {
-        j->running = false; /* Wait for a new daemon later, not for that one. */
+        j->running = false; /* The old daemon has ended: later, wait for a new one. */
         return CLI_DONE;
     }
     cli_report(

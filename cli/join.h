@@ -1,25 +1,25 @@
-/* `holdfast node join`, run on the machine that is to be a member; and `holdfast cluster create`
- * (create.c), which uses the same functions for the file, the folder and the daemon.
+/* `holdfast node join`, run on the machine that will become a member. Also `holdfast cluster
+ * create` (create.c), which uses the same functions for the file, the folder and the daemon.
  *
  *     read file, folder, cluster -> check -> evict old member, set its data aside
  *                                         -> write file -> start daemon
  *
  * Everything that can be refused is refused before anything is changed. The changes are made in the
- * following order. So if the command crashes or is refused between two steps, it can be given
- * again, and goes on from there.
+ * following order. So if the command crashes or is refused between two steps, it can be run again,
+ * and continues where it stopped.
  *
  * 1. The locks of the folder are taken: no daemon and no monitor runs in it, and none can start.
- * 2. The old member of this name is evicted. This comes before the folder is touched: if the
- *    cluster refuses, nothing has changed; and if the command is interrupted after this step, the
- *    folder is that of an evicted node: if its daemon starts, the members tell it so.
+ * 2. The old member of this name is evicted, before the folder is touched. So if the cluster
+ *    refuses, nothing has changed. If the command is interrupted after this step, the folder
+ *    belongs to an evicted node. If a daemon starts in it, the members tell it that it is evicted.
  * 3. The file `diverged` is written into the folder: no daemon starts while it is there. Then the
  *    folder's content is moved, `diverged` last. So a daemon never starts on a part of its old
  *    data, where it could vote again in a term in which it had voted already.
- * 4. The file is written, whole or not at all.
+ * 4. The configuration file is written, whole or not at all.
  * 5. The daemon is started, and asks to join as a new node.
  *
- * One thread; everything borrows from the arena of the run, or from `answers`, which whoever has
- * the struct releases. */
+ * One thread. All data is borrowed from the arena of the run, or from `answers`. The owner of the
+ * struct releases `answers`. */
 #ifndef HOLDFAST_CLI_JOIN_H
 #define HOLDFAST_CLI_JOIN_H
 
@@ -40,7 +40,7 @@ struct join {
     bool file_joins; /* The file has `join`, not `peers`. */
     const char *name, *data, *socket, *log;
     const char *address;              /* With its role appended: HOST:PORT/witness. */
-    const char *listen;               /* Where the node listens, if not at `address`; NULL. */
+    const char *listen;               /* Where the node listens; NULL: at `address`. */
     const char *cluster;              /* Its name; NULL until the file or a member has told it. */
     bool founds;                      /* Creates the cluster: there is no other member. */
     const char *seeds[SEEDS_MAX + 1]; /* Addresses of other members. */
@@ -49,7 +49,7 @@ struct join {
     /* Answers of a member. */
     const char *seed; /* Address of the member that answered. */
     const struct value *settings;
-    struct arena answers; /* Of the last join_read_member() only: a wait may be long. */
+    struct arena answers; /* Holds only the last join_read_member(): a wait may be long. */
     const struct value *nodes;
     const struct value *member; /* The node of this name; NULL: none. */
 
@@ -78,15 +78,15 @@ struct join {
 /* Find the daemon's program, read the configuration if there is one, and add what the command line
  * says. Fails if the command line contradicts the configuration. */
 int join_read_file(struct join *j);
-/* Parts of join_read_file(): find the file and the program; read an existing file; fill in what is
- * still to be written. */
+/* Parts of join_read_file(). join_find_file() finds the file and the daemon's program.
+ * join_print_file() reads an existing file. join_fill_in() chooses the values for a new file. */
 void join_find_file(struct join *j);
 int join_print_file(struct join *j);
 void join_fill_in(struct join *j);
 /* Returns `text` as HOST:PORT, with the usual port if it has none. NULL: it is not an address. */
 const char *join_with_port(struct arena *a, const char *text);
-/* Write the configuration with `address` and `seeds`; all else in an existing one is kept. The
- * daemon checks the new file first. */
+/* Write the configuration with `address` and `seeds`; all other lines of an existing file are kept.
+ * The daemon checks the new file first. */
 int join_write_file(struct join *j);
 /* Run the program `argv`, and get its output, in `a`. Returns its exit status; -1: it could not be
  * run. */
@@ -94,11 +94,12 @@ int join_run(struct arena *a, char *const argv[], const char **ret_output);
 
 /* ------------------------------------------------------------ the cluster: join_ask.c */
 
-/* Find a member that answers, take over its answers, and find out this node's own address if none
- * is given. From here on the calls of `cli` go to that member. */
+/* Find a member that answers, store its answers in `j`, and find out this node's own address if
+ * none is given. From here on the calls of `cli` go to that member. */
 int join_ask(struct join *j);
-/* Parts of join_ask(): ask one member, adding to *ret_why why it does not answer; and check that
- * this node can listen at its address, which a daemon would find out only after joining. */
+/* Parts of join_ask(). join_ask_one() asks one member; if the member does not answer, it appends
+ * the reason to *ret_why. join_check_address() checks that this node can listen at its address; a
+ * daemon would notice a problem only after joining. */
 bool join_ask_one(struct join *j, const char *seed, const char **ret_why);
 int join_check_address(struct join *j);
 /* Read `member` again from the cluster. */
@@ -122,8 +123,8 @@ int join_lock_folder(struct join *j);
 /* Allow the next daemon to create a cluster in this folder. */
 int join_let_found(struct join *j);
 void join_forbid_found(const struct join *j);
-/* Move the content of the folder to a new folder in it. Needs both locks. Unless this node founds
- * the cluster, the next daemon in the folder can only join one. */
+/* Move the content of the folder to a new folder in it. Needs both locks. Afterwards the next
+ * daemon in the folder can only join an existing cluster, unless this node founds the cluster. */
 int join_set_aside(struct join *j);
 void join_unlock_folder(struct join *j);
 

@@ -1,5 +1,5 @@
-/* Asks the members, for a node that joins, who they are and which settings all nodes share. Evicts
- * the old member of its name. */
+/* On behalf of a joining node, asks the cluster for its members and for the settings that all nodes
+ * share. Evicts the old member that has the same name as the joining node. */
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
@@ -22,7 +22,7 @@ enum {
     CONNECT_MS = 2000,
     ASK_MS = 6000,
     DOWN_MS = 20000, /* Longest wait until a node is declared down: a lease and a margin. */
-    TELL_MS = 3000,  /* After so long, say what is waited for. */
+    TELL_MS = 3000,  /* After this long, say what the command is waiting for. */
     POLL_MS = 100,
     NODE_EVICT_FORCE = 0x1,
     NODE_EVICT_REPLACE = 0x2, /* Needs functional level REPLACE_LEVEL. */
@@ -31,8 +31,8 @@ enum {
 
 /* -------------------------------------------------------------- the own address */
 
-/* Find the address by which the members can reach this node. The port is the member's: all nodes of
- * a cluster usually have the same. */
+/* Find the address by which the members can reach this node. Use the port of the member that
+ * answered: all nodes of a cluster usually have the same port. */
 static int find_address(struct join *j)
 {
     struct arena *a = &j->cli->arena;
@@ -174,8 +174,8 @@ static int check_cluster(struct join *j)
     return CLI_DONE;
 }
 
-/* Refuse to join a cluster that is full: the new node's daemon would ask again and again, in case a
- * member is evicted. */
+/* Refuse to join a cluster that is full. Otherwise the new node's daemon would keep asking to join,
+ * waiting for a member to be evicted. */
 static int check_room(struct join *j)
 {
     if (j->member != NULL || j->nodes->type != VALUE_ARRAY || j->nodes->len < MEMBERS_MAX)
@@ -215,9 +215,9 @@ int join_ask(struct join *j)
 /* --------------------------------------------------------------- the old member */
 
 /* Wait until the cluster sees the old member as down. This command holds the locks of the folder,
- * so no daemon runs in it, but the other nodes notice that only when the node's lease has run out.
- * If the old member runs on another machine, it stays up, and this gives up after DOWN_MS, or
- * with --timeout. */
+ * so no daemon runs in it. But the other nodes notice that only when the node's lease has run out.
+ * If the old member runs on another machine, it stays up; then give up after DOWN_MS, or earlier if
+ * --timeout is over. */
 static int wait_until_down(struct join *j)
 {
     struct timespec pause = {.tv_nsec = POLL_MS * 1000000L};

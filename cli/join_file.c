@@ -1,5 +1,5 @@
-/* Reads and writes the configuration file. `holdfastd --print` reads it, so that there is only one
- * parser. In an existing file, only `join`, `address` and `peers` are changed. */
+/* Reads and writes the configuration file. Reading goes through `holdfastd --print`, so that there
+ * is only one parser. In an existing file, only `join`, `address` and `peers` are changed. */
 #include <ctype.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -94,8 +94,8 @@ const char *join_with_port(struct arena *a, const char *text)
     struct address address;
     char with[300];
 
-    /* Refuse a number alone: it is a port, and its host is missing or was typed as a word of its
-     * own. */
+    /* Refuse a plain number: it is a port whose host is missing, or was typed as a separate
+     * word. */
     if (text[strspn(text, "0123456789")] == '\0' ||
         address_parse(text, PORT_USUAL, &address) != 0 || address.is_unix)
         return NULL;
@@ -155,8 +155,8 @@ static void add_peer(struct join *j, const char *peer)
     add_seed(j, address, end != NULL ? (size_t)(end - address) : strlen(address));
 }
 
-/* Take over one line of `holdfastd --print`. The node's own name and address come before the peers,
- * so that add_peer() can leave the node itself out. */
+/* Store the value from one line of `holdfastd --print`. The node's own name and address come before
+ * the peers, so that add_peer() can leave the node itself out. */
 static void take_line(struct join *j, const char *key, const char *value)
 {
     const struct {
@@ -499,8 +499,8 @@ static void write_changed(struct join *j, FILE *from, FILE *to)
     free(line);
 }
 
-/* Create the new file. Only its owner may read it; one that replaces an old file gets the old owner
- * and mode. */
+/* Create the new file. If it replaces an old file, it gets the owner and mode of the old file.
+ * Otherwise only its owner may read it. */
 static FILE *create(struct join *j, const char *path)
 {
     struct stat old = {.st_mode = 0600, .st_uid = (uid_t)-1, .st_gid = (gid_t)-1};

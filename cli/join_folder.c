@@ -20,7 +20,7 @@
 #include "cli/join.h"
 #include "cli/output.h"
 
-enum { MONITOR_MS = 20000, POLL_MS = 50 }; /* MONITOR_MS: a lease, terminating, and a margin. */
+enum { MONITOR_MS = 20000, POLL_MS = 50 }; /* MONITOR_MS: a lease, time to terminate, a margin. */
 
 static const char *path_in(const struct join *j, const char *name)
 {
@@ -69,8 +69,8 @@ bool join_is_running(const struct join *j)
     return j->lock < 0 && is_locked(j, "lock");
 }
 
-/* Returns whether the configuration file is the same one for process `pid`: in a container the same
- * path may lead to the file of another node. */
+/* Returns whether process `pid` sees the same configuration file as this process: in a container
+ * the same path may lead to the file of another node. */
 static bool shares_config(const struct join *j, const char *pid)
 {
     const char *path = arena_printf(&j->cli->arena, "/proc/%s/root%s", pid, j->config);
@@ -163,8 +163,8 @@ static int take_lock(struct join *j, const char *name, uint64_t until_ms, int *r
     return CLI_DONE;
 }
 
-/* Refuse if a service with SelfFencing may still run, which only a reset of this machine is sure to
- * end. All other services have ended, since this command holds the monitor's lock. */
+/* Refuse if a service with SelfFencing may still run: only a reset of this machine is sure to end
+ * such a service. All other services have ended, since this command holds the monitor's lock. */
 static int check_reset(struct join *j)
 {
     if (!reset_mark_is_set(j->data))
@@ -290,8 +290,9 @@ void join_forbid_found(const struct join *j)
 }
 
 /* The logs stay, to tell what happened. The lock files stay, since daemon and monitor lock them by
- * their path. `epoch` and `recover` must go: a node ends for good when it hears from a later epoch,
- * so a new member with the epoch of an old file could end all others. */
+ * their path. `epoch` and `recover` must be moved away. A node ends for good when it hears from a
+ * node of a later epoch. So if the new member took its epoch from an old file, it could end all
+ * other nodes. */
 int join_set_aside(struct join *j)
 {
     static const char *const parts[] = {"raft",  "member",    "identity",     "epoch", "recover",

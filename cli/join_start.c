@@ -20,7 +20,7 @@ enum {
     STOPPED_MS = 30000,
     POLL_MS = 50,
     POLL_UNIT_MS = 1000,
-    AGAIN_MS = 5000, /* A daemon gone for this long does not come back: systemd restarts sooner. */
+    AGAIN_MS = 5000, /* A daemon absent this long has ended for good: systemd restarts sooner. */
     TELL_MS = 5000,  /* While waiting, report the reason after this time. */
 };
 
@@ -47,9 +47,10 @@ static int start_unit(struct join *j)
     const char *output;
 
     j->systemd = true;
-    /* Enable the unit for each boot: the package has done so, but `make install` has not. */
+    /* Enable the unit, so that it starts at each boot. The package enables it, but `make install`
+     * does not. */
     j->enabled = !systemctl(j, "is-enabled", NULL, &output);
-    systemctl(j, "reset-failed", NULL, &output); /* So a failure seen later is a new one. */
+    systemctl(j, "reset-failed", NULL, &output); /* Any failure seen later is then new. */
     /* Do not wait for the unit: it counts as started only after holdfastd has asked to join. */
     if ((!j->enabled || systemctl(j, "enable", NULL, &output)) &&
         systemctl(j, "start", "--no-block", &output))
@@ -84,8 +85,8 @@ static pid_t start_program(const struct join *j)
     _exit(127);
 }
 
-/* Get the message of a log line (TIME LEVEL NODE PART: TEXT) if it is an error, or the reason why
- * no member lets the node join; else NULL. */
+/* Get the message of a log line (TIME LEVEL NODE PART: TEXT). Returns NULL unless the line is an
+ * error, or gives the reason why no member lets the node join. */
 static const char *reason_in(struct arena *a, const char *line, size_t len)
 {
     static const char refused[] = " join: not yet: ";
@@ -137,7 +138,8 @@ static bool unit_has_failed(struct join *j)
 }
 
 /* Returns whether the holdfastd that ran before this command has ended for good. The only sign is
- * that no holdfastd has run for AGAIN_MS: it is not our child, and may not be a systemd unit. */
+ * that no holdfastd has run for AGAIN_MS: that process is not our child, and might not belong to a
+ * systemd unit. */
 static bool former_has_ended(struct join *j)
 {
     uint64_t now = clock_boot_ms();

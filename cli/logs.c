@@ -34,8 +34,8 @@ int cli_read_logs(struct cli *cli, const char *resource, const char *node, unsig
     return cli_call(cli, &call, arena_printf(a, "resource %s", resource), a, ret);
 }
 
-/* Clean the text for a terminal, so that it cannot control the terminal. A file gets it as it
- * is. */
+/* Clean the text for a terminal, so that it cannot control the terminal. If the output is not a
+ * terminal, print the text unchanged. */
 static void print_text(const struct cli *cli, struct arena *a, const char *text)
 {
     FILE *out = cli->io->out;

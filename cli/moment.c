@@ -95,8 +95,8 @@ static bool parse_clock(const char *text, uint64_t now_ms, uint64_t *ret_ms)
     tm.tm_isdst = utc ? 0 : -1;
     asked = tm;
     t = utc ? timegm(&tm) : mktime(&tm);
-    /* mktime() takes 30 February for a day of March: refuse that. Accept an hour that is skipped
-     * when summer time begins. */
+    /* mktime() turns 30 February into a day in March: refuse such a date. Accept an hour that is
+     * skipped when summer time begins. */
     if (t < 0 || tm.tm_mon != asked.tm_mon || tm.tm_mday != asked.tm_mday || asked.tm_hour > 23 ||
         asked.tm_min > 59 || asked.tm_sec > 59)
         return false;

@@ -83,7 +83,8 @@ static const struct value *rehearse_move(struct cli *cli, const char *group, con
     return replies != NULL && replies->len > 0 ? &replies->items[0] : NULL;
 }
 
-/* Find what depends on other groups and on the owner: only the cluster's rules know that. */
+/* Find obstacles that depend on other groups or on the owner. Only the cluster's rules know these
+ * obstacles, so rehearse the move. */
 static void find_by_rehearsal(struct cli *cli, const struct value *group, struct obstacle *o)
 {
     struct arena *a = &cli->arena;
@@ -105,8 +106,8 @@ static void find_by_rehearsal(struct cli *cli, const struct value *group, struct
         o->text = arena_printf(a, "is refused: %s", text_field(a, reply, "message"));
 }
 
-/* Find the first obstacle. Lasting ones come first: to resume a node does not help if it is no
- * possible owner. */
+/* Find the first obstacle. Check for lasting obstacles first: resuming a node does not help if the
+ * node is not a possible owner. */
 static struct obstacle find_one(struct cli *cli, const struct value *group,
                                 const struct value *node)
 {
@@ -120,8 +121,8 @@ static struct obstacle find_one(struct cli *cli, const struct value *group,
     return o;
 }
 
-/* Find the obstacles of all nodes but `owner`: for `group`, or if that is NULL for any group.
- * Returns false if the nodes cannot be read. */
+/* For each node except `owner`, find what keeps it from taking `group`. If `group` is NULL, find
+ * what keeps it from taking any group. Returns false if the nodes cannot be read. */
 static bool find_all(struct cli *cli, const struct value *group, const char *owner,
                      struct obstacles *ret)
 {
@@ -195,8 +196,8 @@ bool obstacles_explain(struct cli *cli, uint32_t code, const char *message, cons
     return true;
 }
 
-/* Get what holds a group in a drain with --remain, whatever the other nodes could do: "app is
- * locked; ", or "". */
+/* Get the reason why a drain with --remain leaves the group in place even if another node could
+ * take it: "app is locked; ", or "". */
 static const char *text_held(struct arena *a, const struct value *group)
 {
     const struct value *resources = value_get_array(group, "resources");

@@ -70,9 +70,9 @@ static int read_operation(struct cli *cli, const struct value **ret)
 /* ----------------------------------------------------------------- one that has ended */
 
 /* Find the event with which operation `id` began. The number of an operation is the index of its
- * command, which its events have, too. Only operations that a client asked for are found: the death
- * of a node begins one for each of its groups, all with the same number. NULL: there is none, or it
- * is too old. */
+ * command, and the command's events have the same index. Only operations that a client asked for
+ * are found: the death of a node begins one operation for each of its groups, all with the same
+ * number. Returns NULL if there is no such event, or if it is too old. */
 static const struct value *event_of(const struct value *events, uint64_t id)
 {
     const char *object, *command;
@@ -104,8 +104,9 @@ static bool drops_queued(const struct value *event)
            value_is_str(value_get(event, "cause"), "cancelled");
 }
 
-/* Find the event with which an operation ended, or was cancelled in the queue. `begun` is its first
- * event. A queued operation begins when the group next becomes Pending. NULL: it has not ended. */
+/* Find the event with which an operation ended, or was cancelled in the queue. `begun` is the
+ * operation's first event. A queued operation begins when the group next becomes Pending. NULL: it
+ * has not ended. */
 static const struct value *end_of(const struct value *events, const struct value *begun)
 {
     uint64_t group = value_number(begun, "id");
@@ -240,7 +241,7 @@ int run_operation_cancel(struct cli *cli)
                                        .done = "cancelled"});
 }
 
-/* Get the state that the operation is to end in. */
+/* Get the state in which the operation should end. */
 static const char *wanted(const char *kind)
 {
     if (strcmp(kind, "offline") == 0)
