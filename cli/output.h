@@ -9,13 +9,13 @@
 
 /* ------------------------------------------------------------------- text */
 
-/* Copy `s` to `a` as UTF-8: invalid bytes become U+FFFD, and so does NUL. text_clean() also takes
- * control characters out, which could play tricks on a terminal; line breaks and tabs become
- * blanks. */
+/* Copy `s` to `a` as UTF-8: invalid bytes become U+FFFD, and so does NUL. text_clean() also
+ * replaces control characters, which could play tricks on a terminal: line breaks and tabs become
+ * blanks, the others U+FFFD. */
 const char *text_utf8(struct arena *a, const char *s, size_t len);
 const char *text_clean(struct arena *a, const char *s, size_t len);
 
-/* Get the columns that `s` (clean UTF-8) takes on a terminal. Needs a UTF-8 locale in this thread
+/* Get the width of `s` (clean UTF-8) on a terminal, in columns. Needs a UTF-8 locale in this thread
  * for wide characters; cli_run() sets one. */
 unsigned text_width(const char *s);
 /* Get at most `width` columns of `s`, in `a`. */
@@ -34,8 +34,8 @@ const char *text_time(struct arena *a, uint64_t stamp_ms);
 const char *text_value(struct arena *a, const struct value *v);
 /* Get text_value() of the value that map `v` has under `key`. */
 const char *text_field(struct arena *a, const struct value *v, const char *key);
-/* Get the state that `v` has under `key`: "Online"; "Offline (unconfirmed)" for a group, resource
- * or event if its lost node may still run it. */
+/* Get the state that `v` has under `key`: "Online". For a group, resource or event, the state is
+ * "Offline (unconfirmed)" if a lost node may still run the object. */
 const char *text_state(struct arena *a, const struct value *v, const char *key);
 /* Get "1 group" or "3 groups" from the field `groups` of `v`. */
 const char *text_group_count(struct arena *a, const struct value *v);
@@ -43,7 +43,7 @@ const char *text_group_count(struct arena *a, const struct value *v);
 bool text_is_known(const char *text);
 /* Get how long ago the time stamp `since_ms` in `v` is: "12 s ago"; "-" if there is none. */
 const char *text_since(struct arena *a, const struct value *v);
-/* Get the same time as " for 12 s"; "" if there is none. */
+/* Like text_since(), in the form " for 12 s"; "" if there is no time stamp. */
 const char *text_for(struct arena *a, const struct value *v);
 /* Like text_since(), relative to the moment that is shown (cli->then_ms). */
 const char *text_age(const struct cli *cli, struct arena *a, const struct value *v);
@@ -59,7 +59,8 @@ const char *text_try(struct arena *a, const struct value *resource);
 const char *text_pid(struct arena *a, const struct value *v);
 /* Get the dependencies of a resource: their names, or the whole expression if it has an "or". */
 const char *text_needs(struct arena *a, const struct value *resource);
-/* Get the wanted state of a group or resource, whose field is a text, or true for Online. */
+/* Get the wanted state of a group or resource. The field `persistent` is either a text or a
+ * boolean, where true means Online. */
 const char *text_persistent(struct arena *a, const struct value *v);
 
 /* ----------------------------------------------------------------- colour */
@@ -111,7 +112,7 @@ void pairs_add(struct table *t, const char *name, const char *text);
 
 /* Convert a value; never NULL. Numbers beyond 63 bits become strings, bytes hex. */
 json_t *json_from_value(const struct value *v);
-/* Convert a string that need not be UTF-8. */
+/* Convert a string, which may contain invalid UTF-8. */
 json_t *json_from_text(const char *s);
 /* Print `j` on standard output and release it. Returns CLI_DONE. */
 int json_print(const struct cli *cli, json_t *j);
@@ -121,8 +122,8 @@ int json_print_value(const struct cli *cli, const struct value *v);
 
 /* Get an event in words: "group DemoGroup Online -> Pending on n1 a client asked for offline". */
 const char *text_event(const struct cli *cli, struct arena *a, const struct value *event);
-/* Get the command behind a reason: "by command 42 (group-offline) at 2026-01-31 12:00:00.123 (3 s
- * ago)"; "" if there is none. */
+/* Get the command behind a reason: "by command 42 (group-offline) at 2026-01-31 12:00:00.123, 3 s
+ * ago"; "" if there is none. */
 const char *text_command(struct arena *a, const struct value *why);
 /* Get why a node was not taken: "has more groups (5 against 3)". */
 const char *text_candidate(struct arena *a, const struct value *candidate);
@@ -131,13 +132,13 @@ void show_candidates(const struct cli *cli, struct arena *a, const struct value 
                      const char *indent);
 /* Get when something will happen: "in 12 min, at 2026-01-31 12:00:00.123". */
 const char *text_in(struct arena *a, uint64_t now_ms, uint64_t at_ms);
-/* Get a warning for a node that is lost so often that it will be in quarantine when it comes up
- * again, or after the next loss: "was lost without notice 2 times within an hour: ..."; otherwise
- * NULL. */
+/* Get a warning for a node that is close to quarantine: "was lost without notice 2 times within an
+ * hour: ...". Close means that the quarantine begins when the node comes up again, or after its
+ * next loss. NULL for other nodes. */
 const char *text_departures(struct arena *a, const struct value *node);
 /* Get a warning if the node's copy of the state differed from the others; otherwise NULL. */
 const char *text_deviant(const struct value *node);
-extern const char deviant_remedy[]; /* What to do then. */
+extern const char deviant_remedy[]; /* The remedy for the warning of text_deviant(). */
 /* Get a warning, with the remedy, if a start on the node's data folder was refused; or NULL. */
 const char *text_refused(struct arena *a, const struct value *node);
 /* Get a warning for a group that runs and whose failovers are used up: "2 failovers since ..., as
@@ -146,13 +147,13 @@ const char *text_failovers(struct arena *a, const struct value *group);
 
 /* -------------------------------------------------------------- old copies */
 
-/* A node answers from its copy of the state. `copy` tells how old that is: it is a part of the
- * answers to cluster.status, cluster.get and why.get, but not of nodes of older versions.
- * copy_is_old(): the copy is from before the majority was lost. copy_is_unread(): moreover, the
- * node was restarted and has not read its log to the end. */
+/* A node answers from its copy of the state. `copy` tells how old that copy is. It is a field in
+ * the answers to cluster.status, cluster.get and why.get; nodes of older versions do not send it.
+ * copy_is_old(): the copy is from before the majority was lost. copy_is_unread(): the copy is old,
+ * and the node was restarted and has not read its log to the end. */
 bool copy_is_old(const struct value *copy);
 bool copy_is_unread(const struct value *copy);
-bool copy_runs_services(const struct value *copy); /* The node that answers runs some now. */
+bool copy_runs_services(const struct value *copy); /* The answering node runs services now. */
 /* Get how old the copy is: "25 s ago, at 2026-01-31 12:00:00.123". */
 const char *copy_age(struct arena *a, const struct value *copy);
 /* Get what the node itself runs: "node n1 itself ended its services by 2026-01-31 12:00:02.123". */
@@ -172,8 +173,8 @@ struct warnings {
     unsigned count, size;
 };
 
-/* Find all that needs care in `status`, the answer to cluster.status. `survey`, the answer to
- * cluster.survey, tells which members are missing, and may be NULL. */
+/* Find everything that needs attention in `status`, the answer to cluster.status. `survey`, the
+ * answer to cluster.survey, tells which members are missing, and may be NULL. */
 void warnings_find(struct warnings *w, struct arena *a, const struct value *status,
                    const struct value *survey);
 void warnings_release(struct warnings *w);

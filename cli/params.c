@@ -1,4 +1,4 @@
-/* Adds the parameters of calls that can be made and can be rehearsed (what-if). */
+/* Adds the parameters of the calls that both real commands and their rehearsals (what-if) use. */
 #include <string.h>
 
 #include "cli/call.h"
@@ -110,7 +110,7 @@ int params_group_move(struct cli *cli, struct call *call, const char *to)
     return cli_add_instructions(cli, call, flags_of(cli, flags, COUNT(flags)));
 }
 
-/* Add "N1,N2" as a list. Blanks around names and empty names are left out. */
+/* Add "N1,N2" as a list. Skip empty names, and remove the blanks around each name. */
 static void add_preferred(struct cli *cli, struct call *call)
 {
     const char *text = cli->options[OPTION_PREFERRED];

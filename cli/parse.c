@@ -57,8 +57,8 @@ static void take_word(struct cli *cli, const char *word)
     }
 }
 
-/* Refuse an unknown option, and suggest one that the command has, as far as the command is known
- * yet. */
+/* Refuse an unknown option, and suggest a similar one. If the command is already known, suggest
+ * only options that it has. */
 static int refuse_option(struct cli *cli, const char *word)
 {
     size_t len = strcspn(word, "=");

@@ -203,7 +203,8 @@ const char *properties_noun(const struct cli *cli)
     return strcmp(cli->noun, "what-if") == 0 ? "group" : cli->noun;
 }
 
-/* Ask the node for its own copy, however old: a resource's type never changes. */
+/* Read from the node's own copy of the state, even if it is old: a resource's type never
+ * changes. */
 const char *properties_type(struct cli *cli)
 {
     const struct value *resource;

@@ -1,6 +1,6 @@
-/* Metadata of properties that the command has built in: the tables that the state machine and the
- * resource types use. Help, completion, input and output use it. A newer node may have more
- * properties, which are then shown and taken as they are. */
+/* Metadata of properties, for help, completion, input and output. The metadata is built into the
+ * command, from the same tables that the state machine and the resource types use. A newer node may
+ * have more properties, which are then shown and taken as they are. */
 #ifndef HOLDFAST_CLI_PROPERTIES_H
 #define HOLDFAST_CLI_PROPERTIES_H
 
@@ -14,24 +14,25 @@ struct property_info {
     bool required;
     bool assignments;        /* MULTI_SZ: each item is NAME=VALUE, and may have several lines. */
     uint32_t min, max;       /* DWORD; numbers outside may be allowed if they have words. */
-    bool is_signed;          /* DWORD: may be negative, from -max on. */
+    bool is_signed;          /* DWORD: may be negative, down to -max. */
     uint32_t preset;         /* DWORD. */
     const char *preset_text; /* The default in words, unless it is a fixed number; "": none. */
     struct measure measure;  /* DWORD. */
     const char *description;
 };
 
-/* Get property `position` of `noun`: "cluster", "node", "group", "resource" or "fence"; others have
- * none. `type`, for a resource: the properties of the type come first; NULL: only those that all
- * resources have. Returns false beyond the last. */
+/* Get property `position` of `noun`: "cluster", "node", "group", "resource" or "fence"; other nouns
+ * have no properties. For a resource, the properties of `type` come first. If `type` is NULL, only
+ * the properties common to all resources count. Returns false if `position` is past the last
+ * property. */
 bool property_at(const char *noun, const char *type, unsigned position, struct property_info *ret);
 bool property_find(const char *noun, const char *type, const char *name, struct property_info *ret);
-/* Returns whether some type has a property of this name that is a number or a list, so that its
- * text cannot be read without knowing the type. */
+/* Returns whether `name` is a number or a list in some resource type. The value of such a property
+ * can be parsed only if the type is known. */
 bool property_may_need_type(const char *name);
-/* Get a hint for `name`, which an object of `noun` does not have, if other objects have it:
- * "; Priority is a property of groups (`holdfast group set GROUP`)". `verb` is "set" or "get". ""
- * if no other object has it. */
+/* Get a hint that says which other objects have the property `name`, which `noun` lacks:
+ * "; Priority is a property of groups (`holdfast group set GROUP`)". `verb` is "set" or "get".
+ * Returns "" if no other object has it. */
 const char *property_elsewhere(struct arena *a, const char *noun, const char *verb,
                                const char *name);
 /* Get the words for the values that --set takes for resources of `type`. NULL if the type is
@@ -57,8 +58,8 @@ struct property_shown {
     const char *description;
 };
 
-/* A field that the answer to NOUN.get has beside `properties`. A list of them ends with one whose
- * name is NULL. */
+/* A field of the answer to NOUN.get, other than `properties`. A list of fields ends with a NULL
+ * name. */
 struct property_field {
     const char *name, *description;
 };
@@ -71,8 +72,8 @@ unsigned properties_of(struct cli *cli, const char *noun, const struct value *ob
 void properties_print(const struct cli *cli, struct arena *a, const char *indent,
                       const struct property_shown *list, unsigned count);
 
-/* Print the properties that were changed since the resource was started, with the old values, which
- * it still uses. Returns false, having printed nothing, if there are none. */
+/* Print the properties that were changed since the resource was started. Show their old values,
+ * which the resource still uses. If there are none, print nothing and return false. */
 bool properties_print_pending(const struct cli *cli, struct arena *a, const char *indent,
                               const struct value *resource);
 

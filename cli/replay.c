@@ -43,7 +43,7 @@ static void show_events(const struct cli *cli, struct arena *a, const struct val
         show_event(cli, a, &events->items[i]);
 }
 
-/* Report nothing: read_past() asks for less. */
+/* Do not report that the answer is too large: read_past() then asks for a smaller one. */
 static bool explain_large(struct cli *cli, uint32_t code)
 {
     return code == ERROR_MORE_DATA && !cli_has(cli, OPTION_JSON);
@@ -62,8 +62,9 @@ static int ask_past(struct cli *cli, const struct moment *moment, const char *de
     return cli_call(cli, &call, "replay", &cli->arena, ret);
 }
 
-/* Ask again without the properties of the resources, which the tables do not show, if the answer is
- * too large with them. Older nodes do not know `detail`, and never refuse for that reason. */
+/* Read the past state. If the answer is too large, ask again without the properties of the
+ * resources: the tables do not show them. Older nodes do not know `detail`, and never refuse an
+ * answer as too large. */
 static int read_past(struct cli *cli, const struct value **ret)
 {
     struct moment moment;

@@ -20,8 +20,8 @@ static void report_json(struct cli *cli, const char *about, uint32_t code, const
     json_decref(j);
 }
 
-/* Returns whether the message ends with the code, as the failure of a resource does: do not print
- * it twice. */
+/* Returns whether the message already ends with the code, which must not be printed twice. Messages
+ * about a failed resource end that way. */
 static bool ends_with_code(const char *message, uint32_t code)
 {
     char words[128];

@@ -15,8 +15,8 @@
 /* CLUSAPI_GROUP_OFFLINE_IGNORE_RESOURCE_STATUS, and the same flag of the other calls. */
 enum { FLAG_IGNORE_LOCKED = 1 };
 
-/* Parse a number of 32 bits. "007" is a text: its zeros mean something to the person who typed
- * them. */
+/* Parse a number of 32 bits. Unless `zeros_too` is set, "007" counts as a text: its zeros mean
+ * something to the person who typed them. */
 static bool parse_dword(const char *text, bool zeros_too, uint32_t *ret)
 {
     bool hex = text[0] == '0' && (text[1] == 'x' || text[1] == 'X');
@@ -96,7 +96,7 @@ static struct setting *parse_all(struct cli *cli, const char **words, unsigned c
 }
 
 /* Convert a word or a time to the number that it stands for, since the cluster takes only numbers.
- * Returns false, after reporting that, if `m` has no such word. */
+ * If `m` has no such word, report the error and return false. */
 static bool take_measure(struct cli *cli, struct setting *s, const struct measure *m)
 {
     int64_t number;
@@ -114,8 +114,8 @@ static bool take_measure(struct cli *cli, struct setting *s, const struct measur
     return true;
 }
 
-/* Returns whether to send the value as it is: its kind was chosen, or it consists of digits, which
- * the cluster itself takes for a number or refuses. */
+/* Returns whether to send the value unchanged: the user has chosen its kind, or it consists of
+ * digits. The cluster itself reads digits as a number, or refuses them. */
 static bool is_for_cluster(const struct setting *s)
 {
     const char *digits = s->text + (s->text[0] == '-');
@@ -123,8 +123,9 @@ static bool is_for_cluster(const struct setting *s)
     return s->forced || s->kind != SETTING_SZ || digits[strspn(digits, "0123456789")] == '\0';
 }
 
-/* Get the metadata of property `name`. Ask the cluster for the type of the resource only if that
- * matters, and once: `type` is NULL at first. */
+/* Get the metadata of property `name`. Ask the cluster for the type of the resource only if the
+ * type matters. `*type` is NULL at first and keeps the answer, so that the cluster is asked only
+ * once. */
 static bool find_info(struct cli *cli, const char *name, const char **type,
                       struct property_info *ret)
 {
@@ -176,7 +177,7 @@ static bool take_measures(struct cli *cli, struct setting *all, unsigned count)
     return true;
 }
 
-/* Count the settings that have the name of all[i]; 0 if one before all[i] has it. */
+/* Count the settings with the same name as all[i]. Returns 0 if all[i] is not the first of them. */
 static unsigned occurrences(const struct setting *all, unsigned count, unsigned i)
 {
     unsigned n = 0;

@@ -128,8 +128,8 @@ static void status_print_json(const struct cli *cli, const struct value *status,
     json_print(cli, j);
 }
 
-/* Get the line before the tables. If the copy is old, the line tells its time, since the tables
- * show nodes Up and services Online as they were then. */
+/* Get the line before the tables. If the copy is old, the line gives the time of the copy: the
+ * tables show which nodes were Up and which services were Online at that time. */
 static const char *text_tables(struct arena *a, const struct value *copy)
 {
     return copy_is_old(copy) ? arena_printf(a, "\nAs it was %s:\n\n", copy_age(a, copy)) : "\n";

@@ -22,7 +22,7 @@ int run_group_list(struct cli *cli)
 
 enum { DEPTH_MAX = 128 }; /* More than the cluster allows. */
 
-/* One resource of a group that is put in order of start. */
+/* A resource, with the data needed to sort the resources of a group into start order. */
 struct placed {
     const struct value *resource;
     const char *name;
@@ -45,8 +45,8 @@ static int compare_places(const void *x, const void *y)
 }
 
 /* Put each resource one deeper than those that it needs, in one pass over `list`, which is sorted
- * by name. Returns whether a depth has changed. Depths have a limit, because a wrong answer of the
- * node might have a circle. */
+ * by name. Returns whether a depth has changed. Depths have a limit, because a wrong answer from
+ * the node might contain a dependency cycle. */
 static bool lift(struct placed *list, uint32_t count)
 {
     bool changed = false;
@@ -69,7 +69,7 @@ static bool lift(struct placed *list, uint32_t count)
     return changed;
 }
 
-/* Get the resources in order of start, each after those that it needs. In `a`. */
+/* Sort the resources into start order, each after those that it needs. The list is in `a`. */
 static struct placed *order_resources(struct arena *a, const struct value *resources)
 {
     struct placed *list = arena_alloc(a, resources->len * sizeof *list + 1);

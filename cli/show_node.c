@@ -49,8 +49,8 @@ static const char *text_levels(struct arena *a, const struct value *node)
     return least == most ? arena_printf(a, "%u", most) : arena_printf(a, "%u to %u", least, most);
 }
 
-/* Get the length of the node's leases. If its file gives another length, also get that: it is in
- * force after the next start. */
+/* Get the length of the node's leases. If the node's configuration file gives another length, add
+ * that length, which takes effect at the next start. */
 static const char *text_lease(struct arena *a, const struct value *node)
 {
     uint32_t lease_ms = 0, next_ms = 0;

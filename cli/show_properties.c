@@ -6,7 +6,7 @@
 #include "cli/output.h"
 #include "cli/properties.h"
 
-enum { VALUE_WIDTH = 28 }; /* Wide enough for all but command lines. */
+enum { VALUE_WIDTH = 28 }; /* Wide enough for all values except command lines. */
 
 static struct property_shown *find(struct property_shown *list, unsigned count, const char *name)
 {
@@ -104,7 +104,8 @@ static void add_missing(struct arena *a, const char *noun, const char *type,
     }
 }
 
-/* Returns whether the property is set, but not in force before the next online. */
+/* Returns whether the property has a new value that takes effect only when the resource next comes
+ * online. */
 static bool is_pending(const struct value *object, const char *name)
 {
     const struct value *pending = value_get_map(object, "pending_properties");

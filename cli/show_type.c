@@ -26,7 +26,8 @@ int run_type_list(struct cli *cli)
     return CLI_DONE;
 }
 
-/* Add a row for property `name`. `p` is what the node tells of it; NULL: only the name. */
+/* Add a row for property `name`. `p` is the node's description of the property, or NULL if the node
+ * sent only the name. */
 static void add_property(struct table *t, struct arena *a, const char *type, const char *name,
                          const struct value *p)
 {

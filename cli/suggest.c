@@ -100,8 +100,8 @@ static bool names_property(const char *detail)
     return strstr(detail, UNKNOWN_COMMON) != NULL || strstr(detail, " has no property \"") != NULL;
 }
 
-/* Get the unknown word in a refusal: the text in quotes, or all of `detail` without the known words
- * around it; if it names none, the name in `about`. */
+/* Get the unknown word from a refusal. The word is the text in quotes, or else `detail` without the
+ * fixed phrases around the word. If `detail` names no word, use the name in `about`. */
 static const char *wrong_word(struct arena *a, const char *about, uint32_t code, const char *detail)
 {
     const char *quote = strchr(detail, '"'), *end = strstr(detail, UNKNOWN_COMMON);
@@ -144,8 +144,8 @@ static void take_all(const struct candidates *c, uint32_t code, const char *deta
         candidates_fence_devices(c);
 }
 
-/* Get how to rename the object, after an attempt to set a property called `name`; "" if `word` is
- * another property. */
+/* Get a hint on how to rename the object, for a user who tried to set a property called "name".
+ * Returns "" if `word` is another property. */
 static const char *text_renaming(const struct cli *cli, const char *word)
 {
     static const struct {
@@ -174,7 +174,8 @@ static const char *text_set_otherwise(struct cli *cli, const char *word)
                                : property_elsewhere(&cli->arena, properties_noun(cli), "set", word);
 }
 
-/* Get a hint if `word`, which names no group, names a resource, or the other way round; else "". */
+/* Get a hint if `word` was given as a group but names a resource, or the other way round; else
+ * "". */
 static const char *text_other_kind(struct cli *cli, uint32_t code, const char *word)
 {
     struct nearest n = {.word = word};

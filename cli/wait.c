@@ -1,5 +1,6 @@
-/* --wait: follows a group or resource until the operation has ended, no restart or failover is to
- * come, and nothing in the group is pending, so that the next command is not refused.
+/* --wait: follows a group or resource until the operation has ended, no restart or failover is
+ * planned, and nothing in the group is pending. If the wait ended earlier, the next command could
+ * be refused.
  *
  * A service that cannot tell when it is ready is Online as soon as it has been started, even if it
  * ends a moment later. So the wait ends only when the service has stayed Online for a while:
@@ -62,7 +63,7 @@ static bool waits_turn(const struct value *resource)
     return value_get_bool(resource, "waits_turn", &waits) && waits;
 }
 
-/* Returns whether nothing in the group is pending: a resource may be, even if the group is
+/* Returns whether nothing in the group is pending. A resource may be pending even if the group is
  * Failed. */
 static bool is_at_rest(struct arena *a, const struct value *group)
 {
@@ -118,9 +119,10 @@ static bool is_as_asked(const struct wait *w, struct arena *a, const struct valu
                                    : strcmp(state, change->want) == 0;
 }
 
-/* Get the life of a resource that this operation or a later one has brought Online, if that does
- * not mean that it is ready; otherwise 0. A life lasts from one start to the next; its number is
- * the index at which the resource last began to start or stop. */
+/* Get the life of a resource that must stay Online for a while; otherwise 0. A resource must do so
+ * if this operation or a later one brought it Online, and it cannot tell when it is ready. A life
+ * lasts from one start to the next; its number is the index at which the resource last began to
+ * start or stop. */
 static uint64_t unproved_life(const struct wait *w, const struct value *resource)
 {
     bool tells_ready = true;
@@ -171,8 +173,8 @@ static bool has_ended(struct wait *w, struct arena *a, const struct value *objec
         return false;
     if (is_as_asked(w, a, object))
         return is_proved(w, object);
-    /* A service that is Online on another node than asked for must stay so, too: the report would
-     * otherwise read as if it were safe there. */
+    /* A service that is Online on the wrong node must also stay Online for a while. Otherwise the
+     * report would suggest that the service is safe on that node. */
     return !recovers(object) &&
            (value_is_str(value_get(object, "state"), "Failed") || is_proved(w, object));
 }
@@ -301,7 +303,8 @@ static const struct value *find_past_failure(const struct wait *w, const struct 
     return NULL;
 }
 
-/* "resource db failed on n2: disk is gone", without the code: the report ends with its own. */
+/* Get "resource db failed on n2: disk is gone". Omit the code: the report ends with its own
+ * code. */
 static const char *text_past_failure(struct arena *a, const struct value *event)
 {
     const char *text = text_field(a, event, "text");
@@ -313,7 +316,7 @@ static const char *text_past_failure(struct arena *a, const struct value *event)
                         text_is_known(text) ? text : error_text(code));
 }
 
-/* Report that the operation ended otherwise than asked for. */
+/* Report that the operation did not end as requested. */
 static int end_badly(const struct wait *w, struct arena *a, const struct value *object)
 {
     const struct change *change = w->change;

@@ -1,10 +1,11 @@
-/* `wait`: until a group, a resource or nodes have the state that is asked for, or nothing is under
- * way. Scripts that break a cluster use it to find out when all is well again. So the wait goes on
- * while no node can be reached, or none has a quorum.
+/* `wait`: waits until a group, a resource or nodes have the requested state, or until no operation
+ * is under way. Scripts that break a cluster use it to find out when all is well again. So the wait
+ * goes on while no node can be reached, or none has a quorum.
  *
- * A dead node is Up, and its groups are Online, until its lease is over; after a power cut of all
- * nodes, until a lease after they have a leader again. So if such a state is there from the start,
- * the wait ends only when the node has renewed its lease since. */
+ * A dead node still shows as Up, and its groups as Online, until its lease is over. After a power
+ * cut of all nodes, this lasts until one lease period after a new leader is elected. So if the
+ * object already has such a state when the wait begins, the wait ends only after the node has
+ * renewed its lease. */
 #include <string.h>
 #include <time.h>
 
@@ -16,7 +17,7 @@
 
 enum { POLL_MS = 100 };
 
-/* The state that a command waits for, and the object that is to have it. */
+/* The state that a command waits for, and the object that must reach it. */
 struct goal {
     const char *method;
     const char *about; /* "group web"; "all nodes" */
@@ -38,7 +39,7 @@ const char *const *wait_states(const struct cli *cli)
                                                     : node_states;
 }
 
-/* Get the state that the command line names after the object. If there is none, it is the first of
+/* Get the state that follows the object on the command line. The default is the first of
  * wait_states(). */
 static int take_state(struct cli *cli, const char **ret)
 {
@@ -78,8 +79,8 @@ static bool is_reached(const struct goal *g, struct arena *a, const struct value
            (name_equal(text_state(a, v, "state"), g->state) && is_on(g, text_field(a, v, "owner")));
 }
 
-/* Describe the present state: "Online on n2"; of a list, name the objects that do not have the
- * wanted state yet. */
+/* Describe the present state: "Online on n2". If `v` is a list, name the objects that do not have
+ * the wanted state yet. */
 static const char *how_it_is(const struct goal *g, struct arena *a, const struct value *v)
 {
     const char *text = "";
@@ -136,7 +137,8 @@ static int check_not_node(struct cli *cli, const struct goal *g, struct arena *a
     return cli_call(cli, &call, arena_printf(a, "node %s", g->not_node), a, &node);
 }
 
-/* Ask once. If `quiet`, report no errors: they may pass (no node answers, or none has a quorum). */
+/* Ask once. If `quiet`, report no errors: they may be temporary (no node answers, or none has a
+ * quorum). */
 static int look(struct cli *cli, struct goal *g, bool quiet, struct arena *a,
                 const struct value **ret)
 {
@@ -163,7 +165,7 @@ static int look(struct cli *cli, struct goal *g, bool quiet, struct arena *a,
 struct proof {
     const struct value *first; /* node.list when the goal was first seen; NULL: not read yet. */
     bool given;                /* The nodes concerned are alive. */
-    const char *silent;        /* The name of one that is not known to be; NULL: none. */
+    const char *silent;        /* Name of a node that is not known to be alive; NULL: none. */
 };
 
 /* Returns whether the goal is a state that only a living node has. */
@@ -174,8 +176,8 @@ static bool needs_life(const struct goal *g)
             strcmp(g->state, "Up") == 0 || strcmp(g->state, "Paused") == 0);
 }
 
-/* Returns whether `node` has the same lease as in the list `first`. Nodes of older versions do not
- * tell: then false. */
+/* Returns whether `node` has the same lease as in the list `first`. Returns false for nodes of
+ * older versions, which do not report their renewals. */
 static bool has_same_lease(const struct value *node, const struct value *first)
 {
     for (uint32_t i = 0; value_get(node, "renewal") != NULL && i < first->len; i++) {
@@ -188,8 +190,8 @@ static bool has_same_lease(const struct value *node, const struct value *first)
     return false;
 }
 
-/* Look for a renewal of the leases that `v` rests on: that of its owner, its own, or those of all
- * nodes if `v` is their list. */
+/* Check whether the leases that `v` depends on were renewed. A group or resource depends on the
+ * lease of its owner, a node on its own lease, and a list of nodes on the leases of all nodes. */
 static void prove(struct cli *cli, struct proof *p, struct arena *a, const struct value *v)
 {
     const char *name = text_field(a, v, value_get(v, "owner") != NULL ? "owner" : "name");
@@ -215,9 +217,9 @@ static void prove(struct cli *cli, struct proof *p, struct arena *a, const struc
     p->given = p->silent == NULL;
 }
 
-/* Returns whether to believe `v`, which has the wanted state. After a renewal this is true only for
- * the next look: a node that has come up anew has lost what it ran. A short --timeout is no
- * failure: then `v` is taken with a warning. */
+/* Returns whether to believe `v`, which has the wanted state. After a renewal, believe only the
+ * next look(), not the present `v`: a node that has restarted has lost what it ran. If --timeout is
+ * too short to see a renewal, do not fail: accept `v` with a warning. */
 static bool is_believed(struct cli *cli, const struct goal *g, struct proof *p, struct arena *a,
                         const struct value *v)
 {
@@ -276,8 +278,8 @@ static int wait_for(struct cli *cli, struct goal *g)
         if (status == CLI_DONE)
             last = arena_printf(&cli->arena, "%s", how_it_is(g, &a, v));
         arena_release(&a);
-        /* Waiting does not help against this refusal, such as that of an unknown name: ask once
-         * more, and report it. */
+        /* Waiting does not help with this kind of refusal (an unknown name, for example). Ask once
+         * more, this time reporting the error. */
         if (status == CLI_FAILED && !code_is_of_node_state(cli->refused))
             return look(cli, g, false, &cli->arena, &v);
         if (is_over(cli)) {

@@ -1,4 +1,4 @@
-/* Finds in the cluster's status what needs care, each with its remedy. */
+/* Finds the problems in the cluster's status that need attention, and a remedy for each. */
 #include <string.h>
 
 #include "base/clock.h"
@@ -10,7 +10,7 @@ struct finder {
     struct warnings *found;
 };
 
-/* `remedy` NULL: `text` contains it. */
+/* Add a warning. `remedy` is NULL if `text` already contains the remedy. */
 static void add(const struct finder *f, enum style style, const char *text, const char *remedy)
 {
     struct warnings *w = f->found;
@@ -56,7 +56,7 @@ static void find_disk(const struct finder *f, const struct value *node, const ch
             "free some space in its data folder");
 }
 
-/* Warn if asynchronous I/O is short. A node tells this only of itself. */
+/* Warn if the node is short of asynchronous I/O. A node reports this only about itself. */
 static void find_aio(const struct finder *f, const struct value *node, const char *name)
 {
     const char *wanting;
@@ -118,8 +118,9 @@ static bool is_down(const struct value *node)
     return value_is_str(value_get(node, "state"), "Down");
 }
 
-/* Warn if fencing has failed, or if the node must be fenced but has no fence device. A node that is
- * up keeps its failed fencing after the device is mended, so that warning is not urgent. */
+/* Warn if fencing has failed, or if the node must be fenced but has no fence device. For a node
+ * that is up, the warning about failed fencing is not urgent: the failure stays on record even
+ * after the device is repaired. */
 static void find_fencing(const struct finder *f, const struct value *node, const char *name)
 {
     bool failed = value_is_str(value_get(node, "fencing"), "failed");
@@ -320,8 +321,9 @@ static bool lists_node(const struct value *list, const struct value *node)
     return false;
 }
 
-/* Warn of the nodes that refuse the node that answers. With a quorum the fault is theirs, and
- * find_node() tells it, unless they have never been up. */
+/* Warn of the nodes that refuse the answering node. If there is a quorum, the refusing nodes are at
+ * fault, and find_node() reports them. In that case, warn here only of nodes that have never been
+ * up. */
 static void find_refusals(const struct finder *f, const struct value *status)
 {
     const struct value *refusals = value_get_array(status, "refused_by");
@@ -337,8 +339,8 @@ static void find_refusals(const struct finder *f, const struct value *status)
     }
 }
 
-/* "n2 (10.0.0.2:7400), n3 (10.0.0.3:7400)": the voters that do not answer, not even with one of the
- * `refusals`. NULL: not known. */
+/* List the voters that do not answer: "n2 (10.0.0.2:7400), n3 (10.0.0.3:7400)". A voter in
+ * `refusals` counts as answering. Returns NULL if the voters are not known. */
 static const char *find_missing(const struct finder *f, const struct value *survey,
                                 const struct value *refusals)
 {
@@ -360,8 +362,8 @@ static const char *find_missing(const struct finder *f, const struct value *surv
     return members == NULL ? NULL : list;
 }
 
-/* Get what to do about the `missing` voters; NULL: it is not known which they are. The advice to
- * give up their data comes last: they may be about to start. */
+/* Get the remedy for the `missing` voters. `missing` is NULL if their names are not known. The
+ * advice to give up their data comes last: they may be about to start. */
 static const char *remedy_for_missing(const struct finder *f, const char *missing)
 {
     return arena_printf(

@@ -60,7 +60,7 @@ static void show_reply(struct cli *cli, struct arena *a, const struct value *rep
             text_field(a, reply, "name"));
 }
 
-/* Tell what does not happen at once. */
+/* Print the replies of the calls that would be queued or refused. */
 static void show_replies(struct cli *cli, struct arena *a, const struct value *replies)
 {
     for (uint32_t i = 0; replies != NULL && i < replies->len; i++) {
@@ -118,8 +118,8 @@ static void show_outcome(const struct cli *cli, struct arena *a, const struct va
     table_release(&t);
 }
 
-/* Returns whether the majority would be lost, and tells what would happen then. The rehearsed
- * changes would not happen, since nothing is decided without a majority. */
+/* If the majority would be lost, print the consequences and return true. The rehearsed changes
+ * would not happen, since nothing is decided without a majority. */
 static bool tell_standstill(const struct cli *cli, const struct value *answer)
 {
     bool quorum = true;
@@ -133,8 +133,8 @@ static bool tell_standstill(const struct cli *cli, const struct value *answer)
     return !quorum;
 }
 
-/* If there is no majority now, which only --stale allows, say that the changes would have to wait
- * for one. */
+/* If there is no majority now, say that the changes would have to wait for one. This case occurs
+ * only with --stale. */
 static void tell_when(struct cli *cli)
 {
     const struct value *settings =

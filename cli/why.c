@@ -59,7 +59,8 @@ static void tell_status(const struct story *s)
             drained_from);
 }
 
-/* Get why no other node takes the group: what they have to wait for, or that none can. */
+/* Get why no other node takes the group: either the nodes wait for something, or none can run
+ * it. */
 static const char *nowhere_text(const struct story *s, const struct value *candidates)
 {
     for (uint32_t i = 0; i < candidates->len; i++) {
@@ -147,7 +148,7 @@ static void tell_group(struct story *s)
     why_tell_next(s);
 }
 
-/* Split the operand: NAME, which may be a group's name with a slash, or GROUP/RESOURCE. */
+/* Split the operand, which is NAME or GROUP/RESOURCE. A group's NAME may itself contain a slash. */
 static int find_subject(struct cli *cli, const char **ret_group, const char **ret_name)
 {
     const char *words = cli->operand;

@@ -1,5 +1,5 @@
 /* The parts of `holdfast why`, which tells in sentences why a group, resource or node is where it
- * is and does what it does. Nearly all of it is in the node's answer; nothing is judged here.
+ * is and does what it does. Nearly all facts come from the node's answer; this code judges nothing.
  *
  * why.c tells of the group, and calls the other parts. Only why*.c include this file. */
 #ifndef HOLDFAST_CLI_WHY_H
@@ -30,8 +30,8 @@ struct story {
     const struct value *answer;
     const struct value *group;
     uint64_t now_ms; /* The cluster's time. */
-    const char *is;  /* "is"; "was" without a majority, since it may have changed. */
-    bool no_logs;    /* Logs cannot be read: the node does not answer, or not to this user. */
+    const char *is;  /* "is"; "was" without a majority: the state may have changed. */
+    bool no_logs;    /* Logs cannot be read: the node is silent, or refuses this user. */
     struct plan plans[PLANS_MAX];
     unsigned plan_count;
 };
@@ -41,7 +41,7 @@ const char *story_state(const struct story *s, const char *state);
 /* Tell the cause and the command behind a change, with a full stop: " because a client asked for a
  * move,\n  by command 42 (group-move) at ..., 3 s ago.\n" */
 void story_tell_why(const struct story *s, const struct value *why, const char *indent);
-/* True if the answer is what a node without a majority knows. */
+/* Returns whether the answer comes from a node without a majority. */
 bool story_is_past(const struct story *s);
 
 /* Tell what happens to the group by itself, and when. */
@@ -55,8 +55,9 @@ void why_tell_resources(struct story *s, const char *but);
 
 /* Tell about the node that was asked for. */
 void why_tell_node(const struct story *s);
-/* Tell one thing about a node, also if a group was asked for: the trouble that the node reports;
- * why it lost its last lease; why its services could outlive Holdfast. */
+/* Tell one fact about a node; the story of a group uses these functions, too. why_tell_trouble():
+ * the trouble that the node reports. why_tell_lapse(): why the node lost its last lease.
+ * why_tell_exposed(): why its services could outlive Holdfast. */
 void why_tell_trouble(const struct story *s, const struct value *node);
 void why_tell_lapse(const struct story *s, const struct value *node);
 void why_tell_exposed(const struct story *s, const struct value *node);

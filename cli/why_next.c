@@ -135,8 +135,9 @@ static unsigned tell_fencing(const struct story *s)
     return waits;
 }
 
-/* Returns whether to suggest trying now: an operator who has removed the cause need not wait for
- * the next planned event, unless that comes before the command is typed. */
+/* Returns whether to suggest `group online`. An operator who has removed the cause need not wait
+ * for the next planned event. Do not suggest the command if that event would come before the
+ * operator has typed it. */
 static bool helps_to_try(const struct story *s)
 {
     enum { SOON_MS = 10000 };

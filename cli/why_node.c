@@ -27,8 +27,8 @@ static void tell_data(const struct story *s, const struct value *node)
         fprintf(s->out, "  Since then %s.\n", refused);
 }
 
-/* ", at 2026-01-31 12:00:00.123, 5 min ago", or ", before ..." if only the time of the node's
- * explanation is known. */
+/* Get when the node lost its lease: ", at 2026-01-31 12:00:00.123, 5 min ago". If only the time of
+ * the node's explanation is known, the text is ", before ...". */
 static const char *lapse_time(const struct story *s, const struct value *lapse)
 {
     uint64_t down_ms = value_number(lapse, "down_ms");

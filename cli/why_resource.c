@@ -15,7 +15,7 @@ static const char *wanted_state(const struct story *s, const struct value *resou
 }
 
 /* Returns whether the resource failed within the last day, even if it works again: an operator may
- * ask why it was away last night. */
+ * ask why it was down last night. */
 static bool has_failed_lately(const struct story *s, const struct value *r)
 {
     const uint64_t lately_ms = UINT64_C(24) * 3600 * 1000;
@@ -33,7 +33,7 @@ static bool has_pending(const struct value *r)
     return pending != NULL && pending->len > 0;
 }
 
-/* Returns whether a client has taken this resource offline, and not its group. */
+/* Returns whether a client has taken this resource offline while its group is wanted Online. */
 static bool is_kept_offline(const struct story *s, const struct value *r)
 {
     return strcmp(text_persistent(s->a, r), "Offline") == 0 &&
@@ -96,7 +96,7 @@ const struct value *why_find_resource(const struct story *s, const char *name)
     return NULL;
 }
 
-/* "It needs a, b: a is Failed." if a dependency is part of the reason. */
+/* If a dependency is part of the reason, print "It needs a, b: a is Failed." */
 static void tell_needs(const struct story *s, const struct value *r)
 {
     const struct value *providers = value_get_array(r, "providers");
@@ -171,7 +171,7 @@ static void tell_readiness(const struct story *s, const struct value *r)
         fprintf(s->out, "    It is Online once its ReadyCommand exits with 0: %s\n", command);
 }
 
-/* Tell if the resource's node is down and may still be ending it. */
+/* If the resource's node is down and may still be stopping the resource, say so. */
 static void tell_ending(const struct story *s, const struct value *r)
 {
     uint64_t until_ms = value_number(r, "ending_at_ms");
@@ -215,8 +215,9 @@ void why_tell_resource(struct story *s, const struct value *r)
         fprintf(s->out, "    It cannot come online on %s: its handler says so.\n", refused);
 }
 
-/* Tell about the resources that are not as usual now or, if `past`, about those that are as usual
- * but failed within the last day. Leave out the one called `but`. Returns how many there are. */
+/* Tell about the resources that are in an unusual state now. If `past`, tell instead about those
+ * that are back to normal but failed within the last day. Leave out the one called `but`. Returns
+ * how many there are. */
 static unsigned tell_some_resources(struct story *s, const char *but, bool past)
 {
     const struct value *resources = value_get_array(s->group, "resources");

@@ -32,7 +32,7 @@ struct call {
  * change only once: net/once.h. */
 struct call_id {
     uint64_t client, seq;
-    uint64_t until_ms; /* From then on the cluster does not apply the change; 0: not sent. */
+    uint64_t until_ms; /* Deadline for the cluster to apply the change; 0: not sent. */
 };
 
 /* Append the encoded parameters to `out`. `id` is NULL for a read. */

@@ -15,8 +15,8 @@ enum {
     /* Limit for one attempt: a node that is cut off or stopped must not use up the whole time of a
      * call. Another node is asked then, under the same sequence number. */
     ATTEMPT_MS = 5000,
-    /* The same for the first answer on a new connection, while there are addresses that were not
-     * tried: a node needs nobody else for that one. */
+    /* Limit for the first answer on a new connection, as long as untried addresses remain. A node
+     * can give that answer without asking other nodes. */
     OPEN_FIRST_MS = 1000,
     ANSWER_GRACE_MS = 1000, /* Extra wait for the answer that a node gives when the
                              * attempt's time is over. */
@@ -122,8 +122,8 @@ static void connection_turn(struct connection *c, uint64_t *backoff_ms, uint64_t
 }
 
 /* Make one attempt, at c->address; a new connection has `open_ms` to give its first answer. All
- * copies of a change have the same client, sequence number and time until which they may be
- * applied: see net/once.h. */
+ * copies of a change have the same client id, sequence number and deadline for applying it: see
+ * net/once.h. */
 static uint32_t connection_attempt(struct connection *c, const struct call *call, struct once *once,
                                    unsigned open_ms, unsigned left_ms, struct arena *a,
                                    const struct value **ret_result)

@@ -1,6 +1,6 @@
-/* A connection to the cluster for one call at a time. When it breaks, or its node cannot serve, it
- * is made again, to the same node or to another. Its client id and sequence number let the cluster
- * recognize a change that is sent again. One thread at a time. */
+/* A connection to the cluster for one call at a time. If the connection breaks or its node cannot
+ * serve, it reconnects to the same node or to another. Its client id and sequence number let the
+ * cluster recognize a change that is sent again. One thread at a time. */
 #ifndef HOLDFAST_CLUSAPI_CONNECTION_H
 #define HOLDFAST_CLUSAPI_CONNECTION_H
 

@@ -50,7 +50,7 @@ static bool slot_take(uint32_t *ret)
     return true;
 }
 
-/* Find the slot of a live handle of that kind; NULL if `handle` is none. Mutex held. */
+/* Find the slot of a live handle of that kind; NULL if there is no such handle. Mutex held. */
 static struct slot *slot_find(const void *handle, enum handle_kind kind)
 {
     uint32_t number = (uint32_t)(uintptr_t)handle;

@@ -1,9 +1,9 @@
 /* Handles: numbers that stand for objects of this process.
  *
- * A handle is not a pointer: it carries its slot in a table and the slot's generation. So a value
- * that is no handle, a closed handle and one of another kind are recognized without reading memory
- * at that address. A closed handle never stands for an object that was opened later. The table is
- * global, because the API offers no other place for it. Any thread. */
+ * A handle is not a pointer: it carries its slot in a table and the slot's generation. So the
+ * library can detect an invalid value, a closed handle or a handle of another kind without reading
+ * memory at that address. A closed handle never stands for an object that was opened later. The
+ * table is global, because the API offers no other place for it. Any thread. */
 #ifndef HOLDFAST_CLUSAPI_HANDLE_H
 #define HOLDFAST_CLUSAPI_HANDLE_H
 
@@ -32,8 +32,8 @@ struct object {
     unsigned references;     /* Only touched by handle.c. */
 };
 
-/* Make a handle for `o`, which is taken (allocated with base/memory.h). NULL if
- * there are too many. */
+/* Make a handle for `o`, and take ownership of `o`, which must be allocated with base/memory.h.
+ * Returns NULL if there are too many handles. */
 void *handle_new(struct object *o);
 /* Get the object, which is kept until object_release() even if the handle is closed meanwhile; NULL
  * if `handle` is not a live handle of that kind. */

@@ -13,12 +13,13 @@
 
 #include <windows.h>
 
-/* Get the access that `desired` grants: CLUSAPI_READ_ACCESS or CLUSAPI_ALL_ACCESS.
- * ERROR_INVALID_PARAMETER for none, change without read, and unknown bits. */
+/* Get the access that `desired` grants: CLUSAPI_READ_ACCESS or CLUSAPI_ALL_ACCESS. Returns
+ * ERROR_INVALID_PARAMETER if `desired` is 0, has unknown bits, or asks for change access without
+ * read access. */
 uint32_t access_map(DWORD desired, DWORD *ret_granted);
 
-/* Open a handle of `kind` for the object `name` in the cluster of `cluster`, a HANDLE_CLUSTER. NULL
- * with the last error set. `ret_granted` may be NULL. */
+/* Open a handle of `kind` for the object `name` in the cluster of `cluster`, a HANDLE_CLUSTER. On
+ * failure, returns NULL and sets the last error. `ret_granted` may be NULL. */
 void *object_open(void *cluster, enum handle_kind kind, LPCWSTR name, DWORD desired,
                   DWORD *ret_granted);
 /* Create the object with the call `create` (its name is filled in), and open it. `via` has full
@@ -28,8 +29,8 @@ void *object_create(const struct object *via, void *cluster, enum handle_kind ki
                     struct call *create);
 /* Close a handle, as the API's close functions do. */
 BOOL object_close(void *handle, enum handle_kind kind);
-/* Get the live handle of the cluster that `handle` was opened with; NULL with
- * the last error set. */
+/* Get the live handle of the cluster that `handle` was opened with. On failure, returns NULL and
+ * sets the last error. */
 void *object_cluster(void *handle, enum handle_kind kind);
 
 /* Read the object as the cluster now has it, into `a`. */
@@ -39,13 +40,14 @@ uint32_t object_read(void *handle, enum handle_kind kind, struct arena *a,
 struct change {
     struct call call;   /* Method and flags; the names are filled in. */
     void *node;         /* Handle of a destination; NULL: none. */
-    void *provider;     /* Handle of a resource it is to depend on; NULL: none. */
+    void *provider;     /* Handle of the resource to depend on; NULL: none. */
     const void *buffer; /* The caller's input buffer: a list of WCHARs. */
     DWORD buffer_size;
 };
 
-/* Make a change. Errors come in this order: ERROR_INVALID_HANDLE, ERROR_ACCESS_DENIED, what is
- * wrong with the buffer, and the cluster's answer, 0 and ERROR_IO_PENDING included. */
+/* Make a change. Errors are checked in this order: ERROR_INVALID_HANDLE, ERROR_ACCESS_DENIED,
+ * faults in the buffer. If there is none, returns the cluster's answer, which may be 0 or
+ * ERROR_IO_PENDING. */
 uint32_t object_change(void *handle, enum handle_kind kind, struct change *change);
 
 /* Rename the object to `name` with the call `method`. */

@@ -134,8 +134,8 @@ static enum distance likelihood_of(const struct route *r, const struct place *p)
     return UNLIKELY;
 }
 
-/* Find the most promising place that has not failed; of equal ones the next after `at`.
- * PLACES_MAX: there is none. Mutex held. */
+/* Find the most promising place that has not failed. If several are equally promising, take the
+ * first one after index `at`. Returns PLACES_MAX if all have failed. Mutex held. */
 static unsigned most_promising_place(const struct route *r, unsigned at)
 {
     enum distance least = DISTANCES;

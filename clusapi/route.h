@@ -1,10 +1,11 @@
 /* Chooses the address at which to try the cluster next.
  *
- * A route has the addresses that the program gave, and those learned from the nodes: of each node
- * one for clients and one for other nodes. Not all of them work from here: a container's name does
- * not, for example. So addresses that have answered before come first. Next come those that the
- * program gave, and all of a kind (for clients, or for nodes) of which one has answered. All others
- * come last. Addresses that have failed are tried again when all have failed. Any thread. */
+ * A route has the addresses that the program gave, and those learned from the nodes. Each node has
+ * one address for clients and one for other nodes. Not all of them work from here: a container's
+ * name does not, for example. So addresses that have answered before come first. Next come those
+ * that the program gave, and those of the same kind (for clients, or for nodes) as an address that
+ * has answered. All others come last. Addresses that have failed are tried again when all have
+ * failed. Any thread. */
 #ifndef HOLDFAST_CLUSAPI_ROUTE_H
 #define HOLDFAST_CLUSAPI_ROUTE_H
 
@@ -20,8 +21,8 @@ struct route *route_new(const struct address_list *given);
 void route_free(struct route *r); /* NULL is fine. */
 
 /* Learn addresses from `status`, the answer of the node at `address` to cluster.status. Returns
- * false if the node is of another cluster than earlier ones: a node that was set up anew must not
- * be taken for one of ours. */
+ * false if the node belongs to a different cluster than the nodes that answered before: a node that
+ * was set up anew must not be taken for one of ours. */
 bool route_learn(struct route *r, const struct address *address, const struct value *status);
 /* Replace `address`, which has failed, by the one to try next. *ret_wrapped: all have failed. */
 void route_next(struct route *r, struct address *address, bool *ret_wrapped);

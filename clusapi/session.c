@@ -15,7 +15,8 @@
 #include "clusapi/route.h"
 
 enum { CONNECTIONS_MAX = 8, CALL_MS_MAX = 3600 * 1000, STARTING_POLL_MS = 50 };
-/* Longest waits for the first answer of a node. It needs nobody else for that. */
+/* Longest waits for the first answer of a node, which it can give without asking other nodes.
+ * ANSWER_FIRST_MS applies in the first round over several nodes, ANSWER_MS in the last round. */
 enum { ANSWER_FIRST_MS = 1000, ANSWER_MS = 5000 };
 
 struct session {
@@ -55,8 +56,8 @@ static uint32_t connect_first(struct connection *first, unsigned answer_ms, unsi
     return code;
 }
 
-/* Connect to the first of the given nodes that answers. If there are several, none is waited for in
- * a first round. */
+/* Connect to the first of the given nodes that answers. If there are several, make two rounds; in
+ * the first, do not wait for a node that is slow or still starting. */
 static uint32_t connect_to_any(struct connection *first, const struct address_list *given,
                                unsigned timeout_ms)
 {

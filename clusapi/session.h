@@ -25,7 +25,7 @@ uint32_t session_open(const struct address_list *given, struct session **ret);
 struct session *session_retain(struct session *s); /* Returns `s`. */
 void session_release(struct session *s);           /* The last call closes it. NULL is fine. */
 
-/* Return whether both are known to be of different clusters. */
+/* Return whether the two sessions are known to belong to different clusters. */
 bool session_is_foreign(const struct session *a, const struct session *b);
 
 /* Make a call and wait for its result, in `a`. If the connection breaks, or the node cannot serve,

@@ -13,8 +13,8 @@ uint32_t wide_to_utf8(const wchar_t *text, size_t bytes_max, struct arena *a, co
 {
     if (text == NULL)
         return ERROR_INVALID_PARAMETER;
-    /* Each character takes at least one byte. So look at no more characters than the bytes allowed:
-     * a longer text is too long anyway. */
+    /* Each character takes at least one byte. So stop counting after `bytes_max` characters: a
+     * longer text is too long anyway. */
     size_t len = wcsnlen(text, bytes_max + 1);
     if (len > bytes_max)
         return ERROR_INVALID_NAME;

@@ -14,11 +14,11 @@
  * text, or has more than `bytes_max` bytes. */
 uint32_t wide_to_utf8(const wchar_t *text, size_t bytes_max, struct arena *a, const char **ret);
 
-/* Hand out `utf8` by the rule of all lpcch parameters: *count is the room in
- * characters, with the NUL, and becomes the length without it. A NULL `buffer`
- * asks for the length only; both NULL ask for nothing.
+/* Copy `utf8` to the caller's `buffer`, by the rule of all lpcch parameters. On input, *count is
+ * the size of the buffer in characters, including the NUL. On output, it is the length of the text
+ * without the NUL. If `buffer` is NULL, only set the length. If `count` is NULL too, do nothing.
  *
- * ERROR_MORE_DATA if it does not fit: what fits is there, with a NUL.
+ * ERROR_MORE_DATA if the text does not fit: `buffer` then holds the part that fits, with a NUL.
  * ERROR_INVALID_PARAMETER for a buffer without a count. */
 uint32_t wide_copy_out(const char *utf8, wchar_t *buffer, unsigned *count);
 

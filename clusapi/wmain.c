@@ -63,7 +63,7 @@ static wchar_t *text_widen(const char *text)
     return wide;
 }
 
-/* Return whether all bytes of a text had a meaning for text_widen(). */
+/* Return whether text_widen() could decode all bytes of the text. */
 static bool was_valid(const wchar_t *wide)
 {
     while (*wide != L'\0' && (*wide < BYTE_FIRST || *wide > BYTE_LAST))
@@ -82,8 +82,8 @@ static wchar_t **vector_widen(char **texts)
     return wide;
 }
 
-/* Use the user's locale. The C locale (also called POSIX) has only ASCII, so read texts as UTF-8
- * there, and also if the user's locale is not installed. */
+/* Use the user's locale. The C locale (also called POSIX) has only ASCII, so read texts as UTF-8 in
+ * that locale. Do the same if the user's locale is not installed. */
 static void locale_choose(void)
 {
     setlocale(LC_ALL, ""); /* Sets nothing if the locale of any category is missing. */
@@ -100,8 +100,8 @@ __attribute__((weak, visibility("default"))) int main(int argc, char **argv, cha
         return 127;
     }
     locale_choose();
-    /* Never freed: the program may keep pointers to them until exit(). Static, so
-     * that leak checkers find them still in use. */
+    /* The vectors are never freed: the program may keep pointers to them until exit(). They are
+     * static, so that leak checkers find them still in use. */
     static wchar_t **volatile wide_argv, **volatile wide_envp;
     wide_argv = vector_widen(argv);
     wide_envp = vector_widen(envp);

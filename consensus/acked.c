@@ -35,9 +35,9 @@ struct acked {
     /* Set by the loop and written by the thread, which runs again if it saw half of a change. */
     _Atomic uint64_t open_snapshot, open_first;
     struct acked_open written;    /* In the file. */
-    _Atomic uint64_t noted, kept; /* How many were noted; which one of them the disk has. */
+    _Atomic uint64_t noted, kept; /* Count of notes; number of the last one on the disk. */
     struct aside *raiser;
-    atomic_bool probing; /* The next write is to wait for the disk: acked_probe_ms(). */
+    atomic_bool probing; /* The next write must wait for the disk: acked_probe_ms(). */
 };
 
 enum { PAGE_BYTES = 4096 };
@@ -56,7 +56,7 @@ static uint32_t write_and_wait(const struct acked *a, size_t at, uint64_t word)
     return code != 0 || fdatasync(a->fd) == 0 ? code : error_from_errno(errno);
 }
 
-/* Write to the file what was noted last of the open segment. Return whether the file has it. */
+/* Write the latest note about the open segment to the file. Return whether the file has it. */
 static bool write_open_segment(struct acked *a)
 {
     struct acked_open open = acked_open_segment(a);
@@ -70,8 +70,8 @@ static bool write_open_segment(struct acked *a)
 }
 
 /* Write the index to the file, in a thread of its own. Do not map the file instead: while a store
- * to mapped memory waits for the disk, the kernel lets this process neither fork() nor, before
- * Linux 6.7, map anything. */
+ * to mapped memory waits for the disk, this process cannot fork(). Before Linux 6.7, it cannot map
+ * anything either. */
 static void raise_in_file(void *data)
 {
     struct acked *a = data;
@@ -173,8 +173,8 @@ uint64_t acked_probe_ms(struct acked *a)
     return ms;
 }
 
-/* This waits for the disk. Otherwise a power cut could keep the truncation but not the lowered
- * mark, which would look like a log that has lost its tail. The wait is rare: it happens only when
+/* Wait for the disk here. Otherwise a power cut could keep the truncation but not the lowered mark,
+ * which would look like a log that has lost its tail. The wait is rare: it happens only when
  * entries of a deposed leader are taken back. */
 uint32_t acked_lower(struct acked *a, uint64_t index)
 {

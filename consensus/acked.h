@@ -1,5 +1,5 @@
-/* Remembers, in a file of its own, up to which entry this node has acknowledged that the log is on
- * its disk.
+/* Keeps a mark in a file of its own: the index of the last log entry that this node has
+ * acknowledged as being on its disk.
  *
  * Raft is safe only if a server never forgets what it acknowledged. libraft cannot tell a log that
  * lost its tail from a clean one: it takes a bad batch at the end of an open segment for a torn
@@ -7,16 +7,17 @@
  * shows the difference. An entry that was only half written when the power failed was never
  * acknowledged, so the mark is below it. A log that ends below the mark has lost something.
  *
- * The file is one page. A thread raises the mark in it, because a write waits where the file system
- * is frozen or the disk hangs, and the loop must go on there. The mark survives the death of the
- * process. It may then be too low: by what was acknowledged in the last moment, and after a power
- * cut by more. It is never too high: it is raised only once the entry is durable, and lowered, on
- * the disk too, before the end of the log is truncated.
+ * The file is one page. A separate thread raises the mark, because a write blocks if the file
+ * system is frozen or the disk hangs, and the loop must keep running. The mark survives the death
+ * of the process. The mark may then be too low: it may miss the entries acknowledged in the last
+ * moment, and more entries after a power cut. The mark is never too high. It is raised only once
+ * the entry is durable. It is lowered, on the disk too, before the end of the log is truncated.
  *
- * A second number in the file says that a cut of the log is under way (cut.h). It is set before the
- * cut is asked for and cleared once the cut has happened, and each time writing goes on only when
- * the disk has it. Two more numbers tell with which entry the open segment began when this node's
- * last snapshot was about to be written: see segments_close_left(). Loop thread only. */
+ * A second number in the file says that a cut of the log is under way (cut.h). The number is set
+ * before the cut is requested, and cleared once the cut has happened. Both times, writing continues
+ * only when the number is on the disk. Two more numbers are noted just before this node writes a
+ * snapshot: the last entry of the snapshot, and the first entry of the open segment. See
+ * segments_close_left(). Loop thread only. */
 #ifndef HOLDFAST_CONSENSUS_ACKED_H
 #define HOLDFAST_CONSENSUS_ACKED_H
 
@@ -37,9 +38,9 @@ void acked_raise(struct acked *a, uint64_t index); /* No effect if not higher. *
  * the code of a failed write: then nothing may be truncated. */
 uint32_t acked_lower(struct acked *a, uint64_t index);
 
-/* Have a thread try the disk: it writes the page, for which there is always room, and waits until
- * the disk has it. Returns for how long the last trial has been waiting; 0 if it has ended. A disk
- * that is full answers, one that hangs does not. */
+/* Have a thread probe the disk: the thread writes the page and waits until the disk has it. There
+ * is always room for the page. Returns how long the last probe has been waiting; 0 if it has ended.
+ * A disk that is full answers, one that hangs does not. */
 uint64_t acked_probe_ms(struct acked *a);
 
 /* Get the entry before which the log is being cut off; 0: no cut is under way. */
@@ -48,7 +49,7 @@ uint64_t acked_cut(const struct acked *a);
  * failed write. */
 uint32_t acked_set_cut(struct acked *a, uint64_t index);
 
-/* With which entry the open segment began when a snapshot was about to be written. */
+/* The first entry of the open segment, noted just before a snapshot is written. */
 struct acked_open {
     uint64_t snapshot; /* Last entry in that snapshot; 0: none was noted. */
     uint64_t first;    /* 0: not known. */

@@ -15,8 +15,8 @@
 
 typedef long (*syscall_function)(long number, ...);
 
-/* Writes that libraft has submitted and the kernel has not taken yet. libraft writes to one segment
- * at a time, and to a few at a change of segments. */
+/* Writes that libraft has submitted and the kernel has not taken yet. libraft normally writes to
+ * one segment at a time, and to a few while it switches segments. */
 enum { WAITING_MAX = 64 };
 
 struct waiting {
@@ -139,9 +139,9 @@ static bool submit_in_thread(long context, const struct iocb *write)
     return room;
 }
 
-/* Return whether libraft submits these writes on the loop. It then submits one at a time, and the
- * loop is told when that has ended. (When libraft tries out what the file system can do, it waits
- * for the end itself.) */
+/* Return whether libraft submits these writes on the loop. On the loop, libraft submits one write
+ * at a time, and the loop is notified when the write has ended. (When libraft probes what the file
+ * system can do, it waits for the write itself.) */
 static bool is_from_loop(const long a[6])
 {
     const struct iocb *const *writes = (const struct iocb *const *)(intptr_t)a[2];
@@ -150,7 +150,7 @@ static bool is_from_loop(const long a[6])
            (writes[0]->aio_flags & IOCB_FLAG_RESFD) != 0;
 }
 
-/* Replaces the function of the C library. It differs from that in three system calls. */
+/* Replaces syscall() of the C library. Only three system calls behave differently. */
 long syscall(long number, ...) __attribute__((visibility("default")));
 long syscall(long number, ...)
 {

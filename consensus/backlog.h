@@ -1,11 +1,11 @@
 /* Holds committed entries that are applied in later turns of the loop.
  *
- * libraft applies in one go all entries that become committed. guard_commit.c tells it of them
- * little by little, with one exception: the entries that a new leader finds in its log from former
- * terms are committed together with its own first entry, and not before. After a power cut of all
- * nodes these may be 80,000 commands. Applying them takes a second in which the loop listens to
- * nobody; the others elect another leader, and it all begins anew. So once a turn has applied
- * enough, the other entries wait here for the next turns.
+ * libraft applies in one go all entries that become committed. guard_commit.c reports commits to
+ * libraft in small steps, with one exception. A new leader may have entries of former terms in its
+ * log; these are all committed together with the leader's own first entry, and not before. After a
+ * power cut of all nodes these may be 80,000 commands. Applying them takes a second in which the
+ * loop handles no messages. The other nodes then elect another leader, which has the same problem.
+ * So once a turn has applied enough, the other entries wait here for the next turns.
  *
  * Invariants:
  * - Entries are applied in the order of the log: while one waits, each that follows waits, too.
@@ -14,8 +14,8 @@
  *   settled while anything waits, see consensus_is_settled().
  * - Entries that wait are borrowed from raft's own log, which drops entries only when raft takes a
  *   snapshot. So no snapshot is taken while an entry waits. When a snapshot comes from the leader,
- *   all waiting entries become void at once: raft empties its log then, and not only when that
- *   snapshot is written and restored. */
+ *   all waiting entries become void at once: raft empties its log immediately, before that snapshot
+ *   is written and restored. */
 #ifndef HOLDFAST_CONSENSUS_BACKLOG_H
 #define HOLDFAST_CONSENSUS_BACKLOG_H
 

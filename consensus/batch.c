@@ -66,7 +66,7 @@ void batch_end(struct bytes *out, const struct batch_header *h)
     put_u64(out->data + 24, h->tag);
 }
 
-/* Get where the `count` commands that begin after the header end; 0 if they do not fit. */
+/* Get the offset of the end of the `count` commands after the header; 0 if they do not fit. */
 static size_t commands_end(const uint8_t *data, size_t len, uint32_t count)
 {
     size_t offset = HEADER_BYTES;

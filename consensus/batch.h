@@ -23,12 +23,12 @@ struct batch_header {
     uint32_t count;
 };
 
-/* Build a batch in three steps; the count is that of the batch_add() calls. */
+/* Build a batch in three steps. `h->count` must be the number of batch_add() calls. */
 void batch_begin(struct bytes *out);
 void batch_add(struct bytes *out, const void *command, size_t len);
 void batch_end(struct bytes *out, const struct batch_header *h);
 
-/* Reads a batch. A zeroed cursor starts at the first command. */
+/* Reads a batch. batch_open() sets the cursor to the first command. */
 struct batch_cursor {
     const uint8_t *data;
     size_t len;

@@ -49,10 +49,10 @@ static bool is_lone_voter(const struct consensus *c)
 }
 
 /* Make a lone voter lead in a new term, as all other leaders do. libraft lets it lead in its
- * present term (convert.c), which after a restart is the one that it led before. A stand-by may
- * have got an entry of that term which the leader's own disk had not. A new entry could have the
- * same index and term, and the copies would differ for good. This process has not proposed anything
- * in the present term yet. */
+ * present term (convert.c). After a restart, that is the same term in which it led before. A
+ * stand-by may have received an entry of that term that never reached the leader's own disk. A new
+ * entry could have the same index and term, and the copies would differ for good. This process has
+ * not proposed anything in the present term yet. */
 static void begin_term(struct consensus *c)
 {
     raft_term term = raft_current_term(&c->raft) + 1;
@@ -212,14 +212,14 @@ static void configure(struct consensus *c, const struct consensus_config *config
     unsigned threshold = config->snapshot_threshold;
     unsigned trailing = config->snapshot_trailing;
 
-    raft_uv_set_auto_recovery(&c->io, false); /* It would rename damaged segments. */
+    raft_uv_set_auto_recovery(&c->io, false); /* Recovery would rename damaged segments. */
     raft_uv_set_connect_retry_delay(&c->io, config->election_ms / 3);
     raft_uv_set_disk_retry(&c->io, DISK_RETRY_MS);
     raft_set_election_timeout(&c->raft, config->election_ms);
     raft_set_heartbeat_timeout(&c->raft, config->heartbeat_ms);
     raft_set_install_snapshot_timeout(&c->raft, INSTALL_SNAPSHOT_MS);
     raft_set_pre_vote(&c->raft, true); /* A node that was cut off must not depose a leader. */
-    raft_set_capacity_threshold(&c->raft, 0); /* It would stop renewals of leases, too. */
+    raft_set_capacity_threshold(&c->raft, 0); /* A threshold would stop lease renewals, too. */
     raft_set_max_inflight_entries(&c->raft, INFLIGHT_ENTRIES);
     retention_init(&c->retention, threshold != 0 ? threshold : DEFAULT_ENTRIES,
                    trailing != 0 ? trailing : DEFAULT_ENTRIES);
@@ -250,7 +250,7 @@ static uint32_t finish_cut(struct consensus *c, const char *dir, char **ret_why)
     return code;
 }
 
-/* Open and check the data folder, as far as libraft is not needed. */
+/* Open the data folder, and do the checks that do not need libraft. */
 static uint32_t open_disk(struct consensus *c, const struct consensus_config *config,
                           char **ret_why)
 {
@@ -407,7 +407,8 @@ static void maybe_closed(struct consensus *c)
 {
     if (c->handles_open > 0)
         return;
-    /* Not in consensus_close(), which apply_entry() may have called while it still used a batch. */
+    /* Do this here, not in consensus_close(): apply_entry() may call that function while it still
+     * uses a batch. */
     proposals_give_up_late(c);
     proposals_tell_refused(c);
     assert(c->under_way == NULL && c->refused == NULL);
@@ -586,10 +587,10 @@ static void transferred(struct raft_transfer *req)
     free(req);
 }
 
-/* Find the voter that lacks least of this leader's log; 0: there is no other voter. libraft would
- * take the first voter that lacks nothing. While entries are on their way there is none, and
- * libraft takes the last voter of the configuration, even one that is down: then nothing is
- * committed until the attempt is given up. */
+/* Find the voter that has the most of this leader's log; 0: there is no other voter. libraft would
+ * take the first voter that has the whole log. While entries are on their way, no voter has it, and
+ * libraft takes the last voter of the configuration. If that voter is down, nothing is committed
+ * until the attempt is given up. */
 static raft_id heir_of(const struct consensus *c)
 {
     struct consensus_server s;
@@ -620,8 +621,8 @@ void consensus_transfer(struct consensus *c)
 
 bool consensus_is_handing_over(const struct consensus *c)
 {
-    /* Do not look at c->transfer: libraft ends the transfer one turn after there is a leader again,
-     * which may be this node. */
+    /* Do not look at c->transfer: libraft ends the transfer only one turn after there is a leader
+     * again. That leader may be this node. */
     return raft_transferee(&c->raft) != 0;
 }
 

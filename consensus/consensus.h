@@ -9,7 +9,7 @@
  * snapshot installation), disk_check.h (corrupt files), image.h (snapshot checksums), transport.h
  * (connections).
  *
- * Loop thread only. No function blocks but consensus_open(), which reads the data directory. */
+ * Loop thread only. No function blocks except consensus_open(), which reads the data directory. */
 #ifndef HOLDFAST_CONSENSUS_CONSENSUS_H
 #define HOLDFAST_CONSENSUS_CONSENSUS_H
 
@@ -46,11 +46,11 @@ enum {
 struct consensus_callbacks {
     /* Apply one committed command. `position` counts entries and is the same on every node;
      * `stamp_ms` is the wall clock of the leader that proposed it. `request` is what this process
-     * gave to consensus_propose(), NULL for everything that other nodes, or earlier processes of
-     * this one, proposed. */
+     * gave to consensus_propose(). It is NULL if another node or an earlier process of this node
+     * proposed the command. */
     void (*apply)(uint64_t position, uint64_t stamp_ms, const uint8_t *command, size_t len,
                   void *request, void *data);
-    /* Called after the last command of an entry; also for entries without any. */
+    /* Called after the last command of an entry; also for entries without commands. */
     void (*applied)(uint64_t position, void *data);
     /* The result of a proposal or barrier. 0: committed and applied (apply() has been called with
      * it). ERROR_NOT_READY: not proposed, this node does not lead. ERROR_RETRY: this node lost the
@@ -66,18 +66,19 @@ struct consensus_callbacks {
     /* Replace the whole state. Returns 0, or an error code if `state` is not valid: the process
      * then stops. */
     uint32_t (*restore)(const uint8_t *state, size_t len, void *data);
-    /* These three do the work of restore() in two steps, for large states that come from the
-     * leader; all may be NULL. read() decodes the state in another thread, and replace() takes over
-     * the result on the loop. If the state is not valid, read() returns NULL; then restore() is
-     * called, and returns the error. discard() frees a result of read() that is not needed any
-     * more. */
+    /* read(), replace() and discard() do the work of restore() in two steps, for large states that
+     * come from the leader; all may be NULL. read() decodes the state in another thread, and
+     * replace() takes over the result on the loop. If the state is not valid, read() returns NULL;
+     * then restore() is called, and returns the error. discard() frees a result of read() that is
+     * not needed any more. */
     void *(*read)(const uint8_t *state, size_t len);
     void (*replace)(void *read, void *data);
     void (*discard)(void *read);
     /* Get the highest stamp in the state. Called after restore(). NULL: the state keeps none. */
     uint64_t (*reached_ms)(void *data);
-    /* Get by how much a stamp must be behind the state's time to set that back; a stamp that is
-     * less behind does not change it. UINT64_MAX, or no function: the state's time never goes
+    /* Get the threshold for setting the state's time back. A stamp that is further behind the
+     * state's time than this sets the time back; a stamp that is less far behind leaves it
+     * unchanged. If the result is UINT64_MAX or the function is NULL, the state's time never goes
      * back. */
     uint64_t (*setback_ms)(void *data);
     /* Called when this node's view of the leadership changes: `leader` is 0 if no leader is
@@ -86,22 +87,22 @@ struct consensus_callbacks {
     /* Check whether node `id`, whose data directory is `disk`, may take part. Returns NULL if so,
      * else the reason. Called for every connection, in both directions. */
     const char *(*refuse_peer)(uint32_t id, const char *disk, void *data);
-    /* Get the cluster's origin, which differs from that of a second cluster with the same founders:
+    /* Get the cluster's origin, which distinguishes two clusters that have the same founders:
      * founders.h. May be NULL. */
     uint64_t (*origin)(void *data);
     /* Called when a node of a later epoch says that the cluster went on without this node. May be
      * NULL. */
     void (*outlived)(const char *message, void *data);
-    /* Reports how far the log of server `id` reaches, which is this node or a follower of it:
-     * guard_on_reach(). May be NULL. */
+    /* Reports how far the log of server `id` reaches. The server is this node or one of its
+     * followers: see guard_on_reach(). May be NULL. */
     void (*reached)(uint32_t id, uint64_t term, uint64_t index, void *data);
     /* mark(): the present mark of this node's data folder (node/marks.h). refuse_mark(): why a node
      * with `mark` must not take part, or NULL. Marks are exchanged on every connection, beside
      * `disk`; for a node that sends none, refuse_mark() is not called. Both may be NULL. */
     const char *(*mark)(void *data);
     const char *(*refuse_mark)(uint32_t id, const char *mark, void *data);
-    /* Get the present address of node `id`, if it differs from the one in raft's configuration,
-     * with which the node was added; else NULL. "": the node has no address any more and must not
+    /* Get the present address of node `id`. Returns NULL if the node still has the address with
+     * which it was added to raft's configuration. "": the node has no address any more and must not
      * be dialled. The function may be NULL. */
     const char *(*address_of)(uint32_t id, void *data);
     /* Called when it is unsafe to go on: log `message` and end the process. Does not return. The
@@ -110,16 +111,16 @@ struct consensus_callbacks {
 };
 
 struct consensus_config {
-    const char *dir;     /* Folder of raft alone. Exists. */
+    const char *dir;     /* Folder that only raft uses. Must exist. */
     const char *cluster; /* Cluster's name; peers of another cluster are refused. */
     uint32_t id;
-    const char *address; /* This node's, as the other nodes know it. */
+    const char *address; /* This node's address, as the other nodes know it. */
     const char *disk;    /* Identity of this data directory. */
-    uint32_t epoch;      /* Peers of another epoch are refused. 0: 1. */
+    uint32_t epoch;      /* Peers of another epoch are refused. 0 means 1. */
     uint64_t founders;   /* See founders.h. */
     bool alone; /* Before the start, force a configuration of this node alone into the log, since a
                  * majority is lost for good. Harmless if done again. */
-    bool held;  /* Take no part before consensus_release(). */
+    bool held;  /* Do not take part in the cluster until consensus_release(). */
     const struct consensus_server *servers; /* The first configuration, the same on every node of
                                              * it; used only on an empty directory. */
     unsigned server_count;                  /* 0: this node will be added to an existing cluster. */
@@ -135,26 +136,28 @@ struct consensus_config {
 uint32_t consensus_open(uv_loop_t *loop, const struct consensus_config *config,
                         const struct consensus_callbacks *callbacks, void *data,
                         struct consensus **ret, char **ret_why);
-/* Let a node that was opened `held` vote, follow and lead. Until then it has loaded its log, and
- * consensus_log_end() tells where that ends, but for the other nodes it is one that cannot be
- * reached. */
+/* Let a node that was opened `held` vote, follow and lead. Before this call, the node appears
+ * unreachable to the other nodes. Its log is already loaded, though, and consensus_log_end() tells
+ * where the log ends. */
 void consensus_release(struct consensus *c);
-/* Keep this node from leading until its log reaches entry `index` of `term`, where the longest log
- * of the nodes met so far ends: the node that has this entry shall lead. 0, 0: it may lead. */
+/* Keep this node from leading until its log reaches entry `index` of `term`. That entry ends the
+ * longest log among the nodes met so far, and the node that has it should lead. If `term` and
+ * `index` are 0, this node may lead. */
 void consensus_let_lead(struct consensus *c, uint64_t term, uint64_t index);
-/* Stop taking part; `done` is called from the loop once all is released. Proposals still waiting
- * are finished before with ERROR_RETRY. */
+/* Stop taking part; `done` is called from the loop once all is released. Before `done` is called,
+ * waiting proposals are finished with ERROR_RETRY. */
 void consensus_close(struct consensus *c, void (*done)(void *data), void *data);
 
-/* Return whether PROPOSALS_MAX are waiting: then hold back client requests. Go on proposing
- * renewals of leases (pulses) and reports, or overload would cost nodes their leases. */
+/* Return whether PROPOSALS_MAX proposals are waiting. If so, the caller should hold back client
+ * requests. Go on proposing renewals of leases (pulses) and reports, or overload would cost nodes
+ * their leases. */
 bool consensus_is_full(const struct consensus *c);
-/* Propose a command (copied). The answer comes through finished(). `work` says how long it takes to
- * apply: it is the length of an ordinary command that takes as long. */
+/* Propose a command (copied). The answer comes through finished(). `work` is the cost of applying
+ * the command, given as the length of an ordinary command that takes equally long. */
 void consensus_propose(struct consensus *c, const void *command, size_t len, size_t work,
                        void *request);
-/* As consensus_propose(), for a small command that must not wait for others: it overtakes those
- * that earlier turns could not put into the log yet. */
+/* As consensus_propose(), for a small command that must not wait for others: it overtakes the
+ * commands that are still queued from earlier turns of the loop. */
 void consensus_propose_urgent(struct consensus *c, const void *command, size_t len, void *request);
 /* Ask for an entry: when finished(request, 0) comes, everything committed
  * before this call has been applied here. */
@@ -170,10 +173,11 @@ bool consensus_is_catching_up(const struct consensus *c);
 uint32_t consensus_leader(const struct consensus *c); /* 0: not known. */
 uint64_t consensus_term(const struct consensus *c);
 uint64_t consensus_position(const struct consensus *c); /* Entries applied. */
-/* Get when the entry that is being applied came to this node's log, on clock_boot_ms(). Call it
- * from apply() and applied() only. For an entry that was there before this process started it is
- * the present time. It is never before the entry was proposed, but may be long ago: if the leader
- * dies, its last entries are committed only when there is another one. */
+/* Get the time, on clock_boot_ms(), at which the entry being applied arrived in this node's log.
+ * Call this from apply() and applied() only. If the entry was in the log before this process
+ * started, the result is the present time. The result is never earlier than the proposal of the
+ * entry, but it may be long ago: if the leader dies, its last entries are committed only when there
+ * is a new leader. */
 uint64_t consensus_arrived_ms(const struct consensus *c);
 /* Return whether this process has applied an entry. Until then the state is that of a snapshot, or
  * empty: a node that was started without a quorum does not know how much is committed. */
@@ -181,8 +185,7 @@ bool consensus_has_applied(const struct consensus *c);
 enum consensus_role consensus_role(const struct consensus *c);
 /* Get the role of any node in the newest configuration here; false if it is not a member. */
 bool consensus_role_of(const struct consensus *c, uint32_t id, enum consensus_role *ret);
-/* Get for how long the oldest unfinished write to this node's log has been under way; 0: none is.
- */
+/* Get the age of the oldest unfinished write to this node's log; 0 if there is none. */
 uint64_t consensus_writing_ms(const struct consensus *c);
 /* Get for how long this node's disk has not answered at all (a full disk answers):
  * acked_probe_ms(). */
@@ -191,8 +194,8 @@ uint64_t consensus_probe_ms(struct consensus *c);
 bool consensus_is_low(struct consensus *c);
 uint64_t consensus_snapshots(const struct consensus *c); /* Snapshots taken by this process. */
 
-/* Largest state that fits into a snapshot. With a larger one, no snapshot could ever replace old
- * entries of the log, and no node that lacks these could catch up. */
+/* Largest state that fits into a snapshot. With a larger state, no snapshot could ever replace old
+ * entries of the log, and a node that lacks these entries could never catch up. */
 #define CONSENSUS_STATE_BYTES_MAX ((uint64_t)256 << 20)
 /* Upper limit of the size of the state: its last snapshot, plus all that was applied since. */
 uint64_t consensus_state_bytes(const struct consensus *c);
@@ -219,17 +222,17 @@ bool consensus_server_at(const struct consensus *c, unsigned position,
 /* Address with which a server was added to the newest configuration; NULL: it is not a member. */
 const char *consensus_address(const struct consensus *c, uint32_t id);
 
-/* Hand leadership to the best other voter. The attempt ends by itself; until then nothing can be
- * proposed. */
+/* Hand leadership to the best other voter. The attempt ends by itself. While it lasts, nothing can
+ * be proposed. */
 void consensus_transfer(struct consensus *c);
 bool consensus_is_handing_over(const struct consensus *c);
 
 /* Change the configuration, one server at a time (members.c tells what libraft needs). Each
  * function returns 0 if the change was begun. To see whether it succeeded, read the configuration
  * once consensus_is_changing() is false again; it may fail, as when leadership is lost.
- * ERROR_NOT_READY: this node does not lead, or not for long enough; ERROR_BUSY: a change is under
- * way; ERROR_INVALID_PARAMETER: the configuration is already as asked for, or there is no such
- * server.
+ * ERROR_NOT_READY: this node does not lead, or has not led for long enough; ERROR_BUSY: a change is
+ * under way; ERROR_INVALID_PARAMETER: the configuration is already as asked for, or there is no
+ * such server.
  *
  * A new server is a spare at first; it becomes a stand-by, then a voter. Before it becomes a voter
  * it must catch up with the log; if it cannot, the change fails after seconds. */

@@ -106,13 +106,13 @@ void proposals_flush(struct consensus *c);
 void proposals_add_empty(struct consensus *c);
 /* Finish the requests of batches that were not proposed. */
 void proposals_tell_refused(struct consensus *c);
-/* Get the batch of this process that `h` belongs to; NULL: another node proposed it, or an earlier
- * process. */
+/* Get the batch of this process that `h` belongs to; NULL if another node or an earlier process
+ * proposed it. */
 struct batch *proposals_find(const struct consensus *c, const struct batch_header *h);
 /* Finish all requests of `b` with `code`, and free it. */
 void batch_finish(struct batch *b, uint32_t code);
-/* Note that `b` was applied here. Its requests are finished once raft has reported it, too, which
- * may have happened long before. */
+/* Note that `b` was applied here. Its requests are finished once the batch is both applied and
+ * reported by raft. raft's report may have come long before. */
 void batch_applied(struct batch *b);
 /* Drop this node's batches that were in the backlog when it became void. Their callers are told
  * that the commands may have been done. */
@@ -127,8 +127,8 @@ void state_machine_go_on(struct consensus *c);
 
 /* ----------------------------------------------------------------- snapshot.c */
 
-/* Take a snapshot for raft. Large ones are only begun here: no work that grows with the state runs
- * on the loop. */
+/* Take a snapshot for raft. For a large snapshot, only start the work: no work that grows with the
+ * state runs on the loop. */
 int snapshot_take(struct raft_fsm *fsm, struct raft_buffer *bufs[], unsigned *n_bufs);
 /* Append the state, with its envelope, to `image`. */
 void image_make(struct consensus *c, struct bytes *image);
@@ -147,12 +147,12 @@ void snapshot_was_taken(struct consensus *c, size_t bytes, uint64_t position, ui
 
 /* --------------------------------------------------------------- image_work.c */
 
-/* Return whether the state is so large, as far as is known, that its snapshot is to be written
- * away from the loop. */
+/* Return whether the state is known to be so large that its snapshot must be written outside the
+ * loop. */
 bool image_is_large(const struct consensus *c);
 /* Return whether image_take() may be called. If not, have a thread prepare memory for it. */
 bool image_is_prepared(struct consensus *c);
-/* Write the snapshot that raft asks for away from the loop. Returns false if that is not
+/* Write the snapshot that raft has requested, outside the loop. Returns false if that is not
  * possible. */
 bool image_take(struct consensus *c);
 /* See guard_on_install(). */
@@ -164,7 +164,7 @@ void image_cancel(struct consensus *c);
 
 /* ---------------------------------------------------------------- consensus.c */
 
-/* Begin and end work during which `c` must not be released. */
+/* consensus_hold() keeps `c` from being released until the matching consensus_unhold(). */
 void consensus_hold(struct consensus *c);
 void consensus_unhold(struct consensus *c);
 

@@ -2,27 +2,28 @@
  *
  * A cut (a truncation, or an installed snapshot that replaces the log) is done by raft_uv on a
  * thread, and raft_uv reports no error of it (guard.h, 12). Only the files in the folder show
- * whether it succeeded (segments.h). Until they do, calls that write, and further cuts, are held.
- * Then they are made in their order.
+ * whether it succeeded (segments.h). Until the files show success, writes and further cuts are
+ * held. The held calls are then made in their original order.
  *
  *     NONE -> CUT: writes under way end, segments are closed, one is written anew
  *      ^       |
  *      +-------+ the folder shows it; held calls are made, up to the next cut
  *
  * Invariant: the next start loads a log that raft has had in memory. While a cut is under way,
- * acked_cut() says so after a crash, too. All that the folder has after the cut then belongs to the
- * old log, whichever step of the cut has failed or was not reached, and segments_repair() makes a
- * log of the files. acked_cut() is cleared, on the disk as well, before anything is written after
- * the cut.
+ * acked_cut() says so after a crash, too. In that case, all entries in the folder beyond the cut
+ * point belong to the old log, no matter which step of the cut failed or was not reached.
+ * segments_repair() then makes a valid log from the files. acked_cut() is cleared, on the disk as
+ * well, before anything is written after the cut.
  *
- * When the folder has shown that a cut succeeded, this stays so until something is written, and all
- * writes are held here.
+ * Once the folder shows that a cut succeeded, only a write can change that, and all writes are held
+ * here.
  *
- * Entries and cuts are also held while a full segment is not closed, though much has been written
- * since: cut_hold_until_closed().
+ * Entries and cuts are also held while a full segment is still open although much has been written
+ * after it: cut_hold_until_closed().
  *
- * Entries are also held while many are being written: raft_uv gathers what comes meanwhile in one
- * buffer, which it copies for each call, so 30 MB took 0.1 s of the loop. Loop thread only. */
+ * Entries are also held while many are being written: raft_uv gathers the entries that arrive
+ * meanwhile in one buffer, and copies that buffer for each call. With 30 MB, this blocked the loop
+ * for 0.1 s. Loop thread only. */
 #ifndef HOLDFAST_CONSENSUS_CUT_H
 #define HOLDFAST_CONSENSUS_CUT_H
 
@@ -31,13 +32,13 @@
 #include <stdint.h>
 
 enum {
-    CUT_PATIENCE_MS = 10000,    /* Longest wait for the disk, once the writes before it ended. */
+    CUT_PATIENCE_MS = 10000,    /* Longest wait for the disk after earlier writes have ended. */
     CUT_WRITING_BYTES = 1 << 20 /* Hold further entries while so many are being written. */
 };
 
 /* A call that may be held. Embedded in the caller's struct. */
 struct cut_call {
-    /* Make the call, once; or, if cancelled, tell its caller so. It may free itself. */
+    /* Make the call or, if `cancelled`, tell its caller so. Runs once, and may free `call`. */
     void (*go)(struct cut_call *call, bool cancelled);
     bool cuts;    /* The call begins a cut, unless it is cancelled. */
     size_t bytes; /* Size of the entries that it writes. */
@@ -51,7 +52,7 @@ struct cut {         /* Private, except: */
     unsigned flying; /* calls under way; */
     unsigned taking; /* own snapshots being written; */
     size_t writing;  /* bytes of entries being written. */
-    uint64_t index;  /* The log is to end before this entry; 0: no cut. */
+    uint64_t index;  /* The log must end before this entry; 0: no cut. */
     bool unclosed;   /* Calls are held until full segments are closed. */
     uint64_t looked_ms, waited_ms;
     struct cut_call *held, **held_tail;
@@ -60,14 +61,15 @@ struct cut {         /* Private, except: */
 void cut_init(struct cut *c);
 /* Make a call now, or after those that are held. */
 void cut_do(struct cut *c, struct cut_call *call);
-/* Note that a cut at `index` begins. The call that cuts does this. */
+/* Note that a cut at `index` begins. The go() function of the call that cuts must call this. */
 void cut_begin(struct cut *c, uint64_t index);
 /* Hold calls until all full segments are closed. raft_uv closes them on a thread, one after the
  * other, and reports no error of it. No later segment may be closed after one that stays open: the
  * next start would find a gap (snapshot.c). Closing may also only be slow: a disk may take entries
  * at once and rename files slowly. */
 void cut_hold_until_closed(struct cut *c);
-/* Check whether what calls wait for has happened. Call it at the end of every turn of the loop. */
+/* Check whether the cut, or the closing of full segments, has finished. Call cut_look() at the end
+ * of every turn of the loop. */
 enum cut_state { CUT_NONE, CUT_UNDER_WAY, CUT_DONE, CUT_FAILED, CUT_UNCLOSED };
 enum cut_state cut_look(struct cut *c, uint64_t now_ms);
 /* Note that the cut is done, after acked_set_cut() has cleared it on the disk. */

@@ -33,10 +33,10 @@ struct log_position {
     uint64_t opened; /* Number of entries in open segments. */
 };
 
-/* Note a closed segment. Entries are missing between closed segments only if the segment that has
- * them could not be closed (snapshot.c), and is still open. If a snapshot has the missing entries,
- * libraft would not notice the gap: it ignores the closed segments before the gap, and reads the
- * open segment as if it came after the last closed one. */
+/* Note a closed segment. A gap between closed segments has only one cause: the segment with the
+ * missing entries could not be closed (snapshot.c), and is still open. If a snapshot has the
+ * missing entries, libraft would not notice the gap: it ignores the closed segments before the gap,
+ * and reads the open segment as if it came after the last closed one. */
 static void note_closed(struct log_position *log, uint64_t first, uint64_t last)
 {
     if (log->closed != 0 && first > log->closed + 1) {
@@ -73,9 +73,9 @@ static uint32_t check_closed(const struct raft_file *f, uint64_t first, uint64_t
     return 0;
 }
 
-/* Return whether all bytes from `offset` on are 0: the first one is, and each equals the next.
- * memcmp() makes this fast, which matters because segments that were only prepared are 8 MiB of
- * zeros. */
+/* Return whether all bytes from `offset` to the end are 0. Check that the first byte is 0 and that
+ * each byte equals the next. memcmp() makes this fast, which matters because segments that were
+ * only prepared are 8 MiB of zeros. */
 static bool only_zeros(const struct raft_file *f, size_t offset)
 {
     const uint8_t *p = f->data + offset;
@@ -100,9 +100,10 @@ static bool batch_follows(const struct raft_file *f, size_t offset)
 
 /* Check the batches of an open segment. A bad batch is a torn write if its entries were never
  * acknowledged; several batches may be torn at once, in any order, since one write of libraft can
- * span many blocks. Acknowledged entries were durable before, so they cannot be torn: the disk has
- * corrupted them. The folder of a version before acked.h has no mark of what was acknowledged:
- * there, a bad batch is taken for corrupt if a good one follows it. */
+ * span many blocks. Acknowledged entries were already durable, so they cannot be torn: if they are
+ * bad, the disk has corrupted them. A folder written by a version older than acked.h has no mark of
+ * what was acknowledged. In such a folder, a bad batch counts as corrupt if a good one follows
+ * it. */
 static uint32_t check_open_batches(const struct raft_file *f, struct log_position *log,
                                    char **ret_why)
 {
@@ -205,8 +206,8 @@ static uint32_t check_file(const char *dir, const char *name, struct raft_file *
     return code;
 }
 
-/* The open segments continue after the last closed one, or after the newest
- * snapshot where there is none (uvSegmentLoadAll). */
+/* The open segments continue after the last closed segment. If there is no closed segment, they
+ * continue after the newest snapshot (uvSegmentLoadAll). */
 static uint64_t first_open_index(struct dirent *const *names, int n)
 {
     uint64_t closed = 0, snapshot = 0;

@@ -25,8 +25,8 @@
 #define CLUSAPI_VERSION_GA 0x00000C05
 #define CLUSAPI_VERSION_GE 0x00000C06
 #define CLUSAPI_VERSION_DT 0x00000C07
-/* Selects the declarations; a program that defines an older one gets only what
- * that version had. */
+/* CLUSAPI_VERSION selects the declarations. A program that defines an older version gets only the
+ * declarations of that version. */
 #ifndef CLUSAPI_VERSION
 #define CLUSAPI_VERSION CLUSAPI_VERSION_DT
 #endif
@@ -41,25 +41,26 @@ extern "C" {
 
 /* ------------------------------------------------------------------ cluster */
 
-/* Connect to a cluster. The name is that of any of its nodes, from which the others are learned: a
- * host name or address, with `:port` unless it is 7400, or the path of a socket, with or without
- * `unix:` before it. NULL: this machine's node, by the socket that the environment variable
- * HOLDFAST_SOCKET names, else /run/holdfast/api.sock. Returns NULL with RPC_S_SERVER_UNAVAILABLE
- * (1722) if no node answers. */
+/* Connect to a cluster. lpszClusterName names any node of the cluster; the library learns the other
+ * nodes from that one. Give a host name or address, with `:port` unless the port is 7400. Or give
+ * the path of a socket, with or without the prefix `unix:`. NULL means this machine's node: the
+ * socket in the environment variable HOLDFAST_SOCKET, by default /run/holdfast/api.sock. Returns
+ * NULL with RPC_S_SERVER_UNAVAILABLE (1722) if no node answers. */
 HCLUSTER WINAPI OpenCluster(_In_opt_ LPCWSTR lpszClusterName);
 
 /* Connect with a level of access: GENERIC_READ; GENERIC_WRITE, _EXECUTE or _ALL (full access);
- * CLUSAPI_*_ACCESS; MAXIMUM_ALLOWED. CLUSAPI_CHANGE_ACCESS without CLUSAPI_READ_ACCESS, none at all
- * and unknown bits are ERROR_INVALID_PARAMETER. The level holds for this handle alone: what is
- * opened through it has its own. */
+ * CLUSAPI_*_ACCESS; MAXIMUM_ALLOWED. The call fails with ERROR_INVALID_PARAMETER if DesiredAccess
+ * is 0, has unknown bits, or asks for CLUSAPI_CHANGE_ACCESS without CLUSAPI_READ_ACCESS. The level
+ * applies only to this handle: each handle that is opened through it has its own level. */
 HCLUSTER WINAPI OpenClusterEx(_In_opt_ LPCWSTR lpszClusterName, _In_ DWORD DesiredAccess,
                               _Out_opt_ DWORD *GrantedAccess);
 
 /* Close the handle. Handles opened through it stay valid: each keeps the connections alive. */
 BOOL WINAPI CloseCluster(_In_ HCLUSTER hCluster);
 
-/* Get the cluster's name, and the version if lpClusterInfo is not NULL (its dwVersionInfoSize set).
- * ERROR_MORE_DATA with the length in *lpcchClusterName if the name does not fit. */
+/* Get the cluster's name. If lpClusterInfo is not NULL, also get the version; the caller must set
+ * dwVersionInfoSize first. If the name does not fit, returns ERROR_MORE_DATA with the length in
+ * *lpcchClusterName. */
 DWORD WINAPI GetClusterInformation(_In_ HCLUSTER hCluster,
                                    _Out_writes_to_opt_(*lpcchClusterName, *lpcchClusterName)
                                        LPWSTR lpszClusterName,
@@ -87,9 +88,10 @@ DWORD WINAPI DeleteClusterGroup(_In_ HGROUP hGroup);
 /* Rename the group. Handles of the group in this process stay valid. */
 DWORD WINAPI SetClusterGroupName(_In_ HGROUP hGroup, _In_ LPCWSTR lpszGroupName);
 
-/* Get the group's state and its owner. lpszNodeName, if not NULL, receives the owner's name.
- * *lpcchNodeName says how many characters fit, with the NUL, and becomes the length without it.
- * ERROR_MORE_DATA and ClusterGroupStateUnknown if the name does not fit. */
+/* Get the group's state and its owner. lpszNodeName, if not NULL, receives the owner's name. On
+ * input, *lpcchNodeName is the size of the buffer in characters, including the NUL. On output, it
+ * is the length of the name without the NUL. ERROR_MORE_DATA and ClusterGroupStateUnknown if the
+ * name does not fit. */
 CLUSTER_GROUP_STATE WINAPI GetClusterGroupState(_In_ HGROUP hGroup,
                                                 _Out_writes_to_opt_(*lpcchNodeName, *lpcchNodeName)
                                                     LPWSTR lpszNodeName,
@@ -103,9 +105,9 @@ DWORD WINAPI MoveClusterGroup(_In_ HGROUP hGroup, _In_opt_ HNODE hDestinationNod
 
 #if CLUSAPI_VERSION >= CLUSAPI_VERSION_WINDOWS8
 /* lpInBuffer is NULL with a length of 0, or a property list (clusapi_proplist.h) that every
- * resource of the group receives. It is checked before anything is sent: ERROR_INVALID_DATA or
- * ERROR_INVALID_PARAMETER. With CLUSAPI_GROUP_ONLINE_SYNCHRONOUS the call returns when the attempt
- * has ended: 0, ERROR_RESOURCE_FAILED, or ERROR_GROUP_NOT_ONLINE. */
+ * resource of the group receives. The list is checked before anything is sent; a bad one gives
+ * ERROR_INVALID_DATA or ERROR_INVALID_PARAMETER. With CLUSAPI_GROUP_ONLINE_SYNCHRONOUS the call
+ * returns when the attempt has ended: 0, ERROR_RESOURCE_FAILED, or ERROR_GROUP_NOT_ONLINE. */
 DWORD WINAPI OnlineClusterGroupEx(_In_ HGROUP hGroup, _In_opt_ HNODE hDestinationNode,
                                   _In_ DWORD dwOnlineFlags,
                                   _In_reads_bytes_opt_(cbInBufferSize) PBYTE lpInBuffer,

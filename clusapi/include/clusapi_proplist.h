@@ -6,14 +6,14 @@
  *     a name or value: CLUSPROP_SYNTAX, DWORD cbLength, cbLength bytes, zeros up
  *                      to a multiple of 4
  *
- * Strings in a list are made of WCHARs, here of 4 bytes each; the library turns
- * a list into the 16-bit layout of Windows before it sends it. Code that
- * computes lengths with sizeof(WCHAR) is right on both. */
+ * Strings in a list are made of WCHARs, here of 4 bytes each; the library turns a list into the
+ * 16-bit layout of Windows before it sends it. Code that computes lengths with sizeof(WCHAR) is
+ * correct both here and on Windows. */
 #ifndef HOLDFAST_CLUSAPI_PROPLIST_H
 #define HOLDFAST_CLUSAPI_PROPLIST_H
 
-/* The layouts of Windows need arrays without a length inside other structures, which all compilers
- * here accept, but -Wpedantic warns of. */
+/* The layouts of Windows need arrays without a length inside other structures. All compilers here
+ * accept such arrays, but -Wpedantic warns about them. */
 #pragma GCC diagnostic push
 #pragma GCC diagnostic ignored "-Wpedantic"
 
@@ -99,7 +99,7 @@ typedef struct CLUSPROP_VALUE {
     CLUSPROP_SYNTAX Syntax;    \
     DWORD cbLength
 
-/* Values start at multiples of 4 only, also those of 64 bits. */
+/* Values are aligned to only 4 bytes, even 64-bit values. */
 #define CLUSPROP_UNALIGNED __attribute__((packed, aligned(4)))
 
 typedef struct CLUSPROP_BINARY {

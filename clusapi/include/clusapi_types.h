@@ -5,8 +5,8 @@
 #include "clusapi_constants.h"
 
 /* ------------------------------------------------------------------ handles
- * Opaque: a handle is not a pointer to anything. For one that was closed or is of another kind, and
- * for any other value, calls return ERROR_INVALID_HANDLE. */
+ * Opaque: a handle is not a pointer to anything. Calls return ERROR_INVALID_HANDLE for a closed
+ * handle, a handle of another kind, or a value that is not a handle. */
 
 typedef struct _HCLUSTER *HCLUSTER;
 typedef struct _HNODE *HNODE;

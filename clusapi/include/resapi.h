@@ -1,5 +1,5 @@
-/* What clients of the cluster API use of <resapi.h>. The interface of resource
- * DLLs is not here. */
+/* The part of <resapi.h> that clients of the cluster API use. The interface of resource DLLs is not
+ * here. */
 #ifndef HOLDFAST_RESAPI_H
 #define HOLDFAST_RESAPI_H
 
@@ -21,8 +21,8 @@ extern "C" {
 
 /* Find a property by its name, without regard to case, in a property list with strings of WCHAR.
  * Returns 0; ERROR_FILE_NOT_FOUND if it is not there; ERROR_INVALID_DATA if the list is malformed,
- * or the property has another format. The last parameter may be NULL. Free the string that
- * ResUtilFindSzProperty returns with LocalFree. */
+ * or the property has another format. The last parameter may be NULL. Use LocalFree to free the
+ * string that ResUtilFindSzProperty returns. */
 DWORD WINAPI ResUtilFindDwordProperty(_In_reads_bytes_(cbPropertyListSize)
                                           const PVOID pPropertyList,
                                       _In_ DWORD cbPropertyListSize, _In_ LPCWSTR pszPropertyName,

@@ -2,11 +2,11 @@
  *
  * libstdc++ has parameters named `__in` and `__out`. So its headers must be included before these
  * macros are defined: windows.h first includes those that matter in C++17 and C++20. If a C++
- * program gets an error in another one, include that before windows.h. Or define
- * HOLDFAST_NO_OLD_SAL: then the old marks are missing, and the program compiles faster. glibc has
- * these names only for parameters in declarations, where no name does as well. `__reserved`,
- * `__success`, `__callback` and the like are left alone: system headers have members of these
- * names, and an empty macro would change their structures without a warning. */
+ * program gets an error in another header of libstdc++, include that header before windows.h. Or
+ * define HOLDFAST_NO_OLD_SAL: then the old marks are missing, and the program compiles faster.
+ * glibc uses these names only for parameters in declarations, where the name may be omitted.
+ * `__reserved`, `__success`, `__callback` and the like are left alone: system headers have members
+ * of these names, and an empty macro would change their structures without a warning. */
 #ifndef HOLDFAST_SAL_H
 #define HOLDFAST_SAL_H
 

@@ -1,12 +1,12 @@
 /* The part of <windows.h> that programs for the cluster API use.
  *
- * For sources written for Windows, compiled here unmodified. WCHAR is the
- * platform's wchar_t (32 bits), so that L"..." literals, wcslen() and wprintf()
- * work as they stand; DWORD and its kin have 32 bits as on Windows and are
- * therefore never `long`. Include this before ClusAPI.h, as on Windows.
+ * For sources written for Windows, compiled here unmodified. WCHAR is the platform's wchar_t (32
+ * bits), so that L"..." literals, wcslen() and wprintf() work as they stand; DWORD and similar
+ * types have 32 bits as on Windows and are therefore never `long`. Include this before ClusAPI.h,
+ * as on Windows.
  *
- * The system headers come first because the marks of sal.h collide with names
- * inside some of them: see there. */
+ * The system headers come first because the marks of sal.h collide with names inside some of them:
+ * see sal.h. */
 #ifndef HOLDFAST_WINDOWS_H
 #define HOLDFAST_WINDOWS_H
 
@@ -24,8 +24,8 @@
 #include <wchar.h>
 #include <wctype.h>
 #if defined(__cplusplus) && !defined(HOLDFAST_NO_OLD_SAL)
-/* Headers of libstdc++ that have parameters named `__in` or `__out`, or include one that has: they
- * must come before sal.h makes these names empty macros. */
+/* Include these headers of libstdc++ before sal.h turns `__in` and `__out` into empty macros. They
+ * have parameters with these names, or include a header that does. */
 #if __cplusplus >= 201703L
 #include <filesystem>
 #endif
@@ -252,8 +252,9 @@ void WINAPI Sleep(DWORD dwMilliseconds);
 ULONGLONG WINAPI GetTickCount64(void);
 DWORD WINAPI GetTickCount(void);
 
-/* LMEM_FIXED or LPTR (zeroed). NULL and ERROR_NOT_ENOUGH_MEMORY on failure;
- * other flags are ERROR_INVALID_PARAMETER: movable memory does not exist here. */
+/* Allocate memory. uFlags is LMEM_FIXED or LPTR (zeroed); other flags give ERROR_INVALID_PARAMETER,
+ * because movable memory does not exist here. If memory runs out, returns NULL with
+ * ERROR_NOT_ENOUGH_MEMORY. */
 HLOCAL WINAPI LocalAlloc(UINT uFlags, SIZE_T uBytes);
 HLOCAL WINAPI LocalFree(HLOCAL hMem); /* Returns NULL. NULL is fine. */
 
