@@ -7,8 +7,8 @@
  *  - a bad closed segment: libraft refuses too (auto-recovery is off), but its
  *    message has no advice; here the file and the byte are named.
  *  - a snapshot whose data rotted: libraft checks only the metadata.
- *  - an open segment that was never closed, though later ones were: libraft reads it
- *    after those.
+ *  - an open segment that was never closed, though later ones were: libraft reads it after the
+ *    later segments.
  *
  * It reads whole files, so call it only before the loop runs. It changes nothing. */
 #ifndef HOLDFAST_CONSENSUS_DISK_CHECK_H
@@ -18,13 +18,12 @@
 #include <stddef.h>
 #include <stdint.h>
 
-/* `acked` is the mark of acked.h, 0 if there is none. Returns 0;
- * ERROR_FILE_CORRUPT with *ret_why (to free) naming file, offset and fault; or
- * the code of a failed read, likewise explained. */
+/* `acked` is the mark of acked.h, 0 if there is none. Returns 0; ERROR_FILE_CORRUPT with *ret_why
+ * (to free) naming file, offset and fault; or the code of a failed read, also with *ret_why. */
 uint32_t disk_check(const char *dir, uint64_t acked, char **ret_why);
 
-/* Return whether raft has written its term, which it does before all else: since then this node
- * may have voted. */
+/* Return whether raft has written its term, which is the first thing that raft writes. If it has,
+ * this node may have voted. */
 bool disk_has_begun(const char *dir);
 
 #endif

@@ -9,13 +9,14 @@ static unsigned within(unsigned least, unsigned most)
     unsigned draw = 0;
 
     assert(least <= most);
-    /* Without a random number take the least: then two candidates only compete more often. */
+    /* If there is no random number, take `least`. The only harm is that two candidates compete more
+     * often. */
     if (getrandom(&draw, sizeof draw, 0) != (ssize_t)sizeof draw)
         return least;
     return least + draw % (most - least + 1);
 }
 
-/* Let the time-out of a follower run out now. A leader's message sets it anew, as always. */
+/* Let the time-out of a follower run out now. A leader's message still restarts the time-out. */
 static void stand_at_once(struct raft *raft)
 {
     raft_time ms = raft->follower_state.randomized_election_timeout;

@@ -11,8 +11,8 @@ enum { EPOCH_FIRST = 1 };
 
 /* Get the code with which a node of epoch `ours` refuses a peer of epoch `theirs`, and the reason
  * (static). Both nodes log the reason, so it reads the same from either side.
- * ERROR_CLUSTER_NODE_NOT_MEMBER: the peer's epoch is over, and the peer must end for good when it
- * hears this. */
+ * The code ERROR_CLUSTER_NODE_NOT_MEMBER means that the peer's epoch is over: a peer that receives
+ * this code must stop for good. */
 uint32_t epoch_refusal(uint32_t theirs, uint32_t ours, const char **ret_reason);
 
 #endif

@@ -1,18 +1,18 @@
 /* Makes a follower forget a leader that is silent or has stepped down, where libraft does not.
  *
  * In libraft, a server forgets its leader only when its election time-out has passed and it stands
- * for election (timeout.c, timeoutFollower). A server that does not stand, since it does not vote
- * or lets a longer log lead (precedence.h), believes in the last leader for ever. It tells
- * everybody that there is a leader, and refuses its vote (recv_request_vote.c, has_leader). That
- * vote may be needed: by the server with the longer log, or because this server was promoted to a
- * voter and has not been sent the entry that says so (guard.h, 17).
+ * for election (timeout.c, timeoutFollower). A server does not stand if it is not a voter, or if it
+ * lets a server with a longer log lead (precedence.h). Such a server believes in the last leader
+ * for ever. It tells everybody that there is a leader, and refuses its vote (recv_request_vote.c,
+ * has_leader). That vote may be needed: by the server with the longer log, or because this server
+ * was promoted to a voter and has not been sent the entry that says so (guard.h, 17).
  *
  * So such a server forgets a leader that it has not heard for an election time-out. That is when
  * the first voter may ask for its vote (Raft thesis, section 4.2.3).
  *
  * libraft also refuses its vote to the very server that it takes for the leader. But a server that
- * asks for votes in a later term has stepped down. So every follower forgets its leader then.
- * Loop thread. */
+ * asks for votes in a later term has stepped down. So every follower forgets its leader when that
+ * leader asks for votes in a later term. Loop thread. */
 #ifndef HOLDFAST_CONSENSUS_FORGET_LEADER_H
 #define HOLDFAST_CONSENSUS_FORGET_LEADER_H
 

@@ -1,10 +1,11 @@
 /* Tells clusters with different founders apart. Each of the first nodes writes the first entry of
- * its log for itself, from the `peers` of its own file. Raft takes that entry for the same on all
- * of them. If it differs, an id may mean different nodes, and two majorities need not have a node
- * in common.
+ * its log for itself, from the `peers` of its own file. Raft assumes that this entry is the same on
+ * all of them. If the entry differs, an id may mean different nodes, and two majorities need not
+ * have a node in common.
  *
- * *Invariant:* two nodes that name different founders never speak to each other. A node that joined
- * later, or whose folder is older than this check, names none, and is not checked. */
+ * *Invariant:* two nodes that name different founders never speak to each other. A node names no
+ * founders if it joined later, or if its folder is older than this check. Such a node is not
+ * checked. */
 #ifndef HOLDFAST_CONSENSUS_FOUNDERS_H
 #define HOLDFAST_CONSENSUS_FOUNDERS_H
 
@@ -16,13 +17,14 @@ const char *founders_refusal(uint64_t theirs, uint64_t ours);
 
 /* Like founders_refusal(), for digests of the cluster's first command.
  *
- * The same nodes may found a second cluster: if a node whose data folder was emptied starts
- * together with one that has never run, while the nodes that know the first cluster are off.
- * Entries of the two clusters may have the same index and term, and raft would take them for equal.
- * Therefore each node remembers the *origin*, a digest of the first command that was ever applied.
+ * The same nodes may found a second cluster. That can happen if the nodes that know the first
+ * cluster are off, and a node whose data folder was emptied starts together with a node that has
+ * never run. Entries of the two clusters may have the same index and term, and raft would treat
+ * them as equal. Therefore each node remembers the *origin*, a digest of the first command that was
+ * ever applied.
  *
  * *Invariant:* two nodes with different origins never speak to each other. A node that got the
- * state only by a snapshot knows no origin, 0, and is not checked. */
+ * state only by a snapshot knows no origin (0) and is not checked. */
 const char *origin_refusal(uint64_t theirs, uint64_t ours);
 
 #endif

@@ -11,8 +11,8 @@
 #include "consensus/heap.h"
 
 /* The guards of this thread, each found by its raft_io. The methods get nothing but the raft_io,
- * and no field of that is free for the guard: `data` is raft's, `impl` is raft_uv's. A daemon has
- * one guard, a test several, and each is used by one thread only. */
+ * and no field of the raft_io is free for the guard: `data` is raft's, `impl` is raft_uv's. A
+ * daemon has one guard, a test several, and each is used by one thread only. */
 static __thread struct guard *guards;
 
 struct guard *guard_of(const struct raft_io *io)
@@ -76,7 +76,7 @@ static void guard_tick(struct raft_io *io)
 
     if (g->held || precedence_waits(&g->longest, r))
         return;
-    raft_set_heartbeat_timeout(r, 0); /* Each follower is due for one: see guard.h, 30. */
+    raft_set_heartbeat_timeout(r, 0); /* Make all heartbeats due: see guard.h, 30. */
     g->tick(io);
     raft_set_heartbeat_timeout(r, heartbeat_ms);
 }
@@ -114,7 +114,8 @@ static void guard_io_close(struct raft_io *io, raft_io_close_cb cb)
     struct guard *g = guard_of(io);
 
     g->closed = cb;
-    /* Read all snapshots that are still to be read: raft cannot be told that one was not. */
+    /* Read all snapshots that still wait to be read: the guard cannot tell raft that a read has
+     * failed. */
     guard_go_on_getting(g, true);
     g->original.close(io, on_closed);
 }
@@ -164,7 +165,7 @@ void guard_close(struct guard *g)
     free(g);
 }
 
-/* Freeing so many blocks takes one or two milliseconds. */
+/* Freeing this many blocks takes one or two milliseconds. */
 enum { SWEPT_A_TURN = 100 };
 
 /* raft_uv reports a failed write only in its error text (uv_writer.c). */

@@ -4,43 +4,45 @@
  * 1. Fail-stop. In libraft 0.22.1 an error of truncate, set_term, set_vote, append or snapshot_put
  *    only skips the rest of that step (legacy.c, tickCb and recvCb only assert that there is none,
  *    and Debian builds libraft without assertions). The term or vote has already changed in memory:
- *    a vote could be given twice, and a follower's memory could differ from its disk. raft does not
- *    become RAFT_UNAVAILABLE either, which could be polled for. Therefore each of these errors ends
- *    the process, and the next process starts from what the disk holds.
+ *    a vote could be given twice, and a follower's memory could differ from its disk. The guard
+ *    cannot poll for such an error either, since raft does not become RAFT_UNAVAILABLE. Therefore
+ *    each of these errors ends the process, and the next process starts from what the disk holds.
  * 2. Acknowledged entries. The guard raises and lowers the mark of acked.h, and refuses to load a
  *    log that ends below it. Entries that are truncated while they are being written do not raise
  *    the mark when that write ends.
  * 3. No snapshot is installed while one is being taken: takeSnapshotCb sets snapshot_pending to
- *    NULL and then uses it (cowsql src/legacy.c:530-534, still so in main). The newest such message
- *    waits until the snapshot is taken, since the leader repeats it only after 5 s.
+ *    NULL and then uses it (cowsql src/legacy.c:530-534, still so in main). The guard keeps the
+ *    leader's newest snapshot until this node has taken its own, since the leader would send it
+ *    again only after 5 s.
  * 4. A failed write of the open segment is never reported: raft_uv means to repeat it, but starts
  *    the wrong timer for that (uv_append.c, uvAliveSegmentWriteCb: prepare_retry instead of
- *    append_retry). The timer's data is another struct, which the timer's callback would take for
- *    the segment. guard_watch() sees the failure in the same turn of the loop, and ends the process
- *    before the timer fires.
+ *    append_retry). The timer's data is another struct, which the timer's callback would mistake
+ *    for the segment. guard_watch() sees the failure in the same turn of the loop, and ends the
+ *    process before the timer fires.
  * 5. If a message has a change of the configuration after other entries, the follower notes the
  *    change with the index of the first entry (replication.c, replicationAppend:
- *    membershipUncommittedChange(r, index, ...) instead of index + i). It never learns that the
- *    change was committed: its snapshots carry the old configuration, and as leader it refuses
- *    every further change for good. Therefore such messages are split: a change always comes first.
+ *    membershipUncommittedChange(r, index, ...) instead of index + i). The follower never learns
+ *    that the change was committed: its snapshots carry the old configuration, and as leader it
+ *    refuses every further change for good. Therefore such messages are split: a change always
+ *    comes first.
  * 6. A node that reads its log again, or lags, may apply several changes of the configuration at
  *    once. If a snapshot is due then, it is taken after the first change: with all entries, but
  *    with the configuration of that first change (legacy.c: legacyApply() queues an event for each,
- *    and the snapshot is taken between two of these). A node that starts from it counts votes by an
- *    old configuration. The guard writes the right one instead.
+ *    and the snapshot is taken between two of these). A node that starts from this snapshot counts
+ *    votes by an old configuration. The guard writes the right configuration instead.
  * 7. If a newer snapshot is taken before an older one has been read for a follower, libraft sends
  *    the newer one, with the term of the older one (legacy.c, legacyLoadSnapshotCb). If the terms
  *    differ, the follower can never go on: no entry will match, and each attempt frees memory
  *    twice. The guard corrects the term.
- * 8. If entries that a follower has long had are sent again with a newer commit index, the follower
- *    sets its own commit index back (replication.c, replicationAppend: it takes the leader's or the
- *    last entry of the message, whichever is smaller, without regard to what was committed
- *    already). A snapshot taken then has an index below what its state holds, and a node that
- *    starts from it applies entries twice. In such a message, the guard lowers the commit index to
- *    the follower's own.
+ * 8. If a follower is sent old entries that it already has, with a newer commit index, the follower
+ *    sets its own commit index back (replication.c, replicationAppend: it takes the leader's commit
+ *    index or the last entry of the message, whichever is smaller, without regard to what was
+ *    committed already). A snapshot taken then has an index below what its state holds, and a node
+ *    that starts from it applies entries twice. In such a message, the guard lowers the commit
+ *    index to the follower's own.
  * 9. raft_recover() appends the configuration that it forces to whatever log loads. That log may
- *    have lost its end, and would then reach the mark (2) again. Therefore the log is first loaded
- *    and compared with the mark.
+ *    have lost its end, and the appended entry could make it reach the mark (2) again. Therefore
+ *    the log is first loaded and compared with the mark.
  * 10. A snapshot for which the disk has no room ends the process (1), and the next process is sent
  *    that snapshot again. Therefore snapshots from the leader are dropped until there is room; the
  *    leader repeats them.
@@ -48,26 +50,28 @@
  * 12. A cut of the log, which removes its last entries, writes a segment anew. If that fails, on a
  *    full disk for instance, it is not reported: uvTruncateAfterWorkCb and uvFinalizeAfterWorkCb
  *    set `errored`, which nothing reads, and the entries that follow are written as if the cut had
- *    been done. The next start takes the entries that were to be cut off for part of the log, and
- *    all later ones for entries after them. This is another log, in which nothing seems to be
- *    missing. Therefore nothing is written after a cut before the folder shows it, and a cut that
- *    does not happen ends the process: see cut.h. A full segment that cannot be closed is not
- *    reported either. The guard ends the process before another one is full or a snapshot is taken
- *    (snapshot.c), while all segments can still be read in order. If the segment was to be closed
- *    for a snapshot, or later ones were closed, the next start closes it: segments_close_left().
- * 13. Entries that were loaded from one segment share memory, their batch. libraft frees it when
- *    none of them is in the log any more (log.c, isBatchReferenced), even if a message on its way
- *    still holds some: these are then sent from freed memory, which is freed again afterwards.
- *    Therefore the guard gives each loaded entry memory of its own.
+ *    been done. The next start loads the entries that should have been cut off as part of the log,
+ *    and puts all later entries after them. The result is a different log, in which nothing seems
+ *    to be missing. Therefore the guard writes nothing after a cut until the folder shows that the
+ *    cut is done, and ends the process if the cut does not happen: see cut.h. A full segment that
+ *    cannot be closed is not reported either. The guard ends the process before another segment is
+ *    full or a snapshot is taken (snapshot.c), while all segments can still be read in order. If
+ *    the segment was to be closed for a snapshot, or later ones were closed, the next start closes
+ *    it: segments_close_left().
+ * 13. Entries that were loaded from one segment share memory, their batch. libraft frees the batch
+ *    when none of its entries is in the log any more (log.c, isBatchReferenced), even if a message
+ *    on its way still holds some of them. Those entries are then sent from freed memory, which is
+ *    freed again afterwards. Therefore the guard gives each loaded entry memory of its own.
  * 14. A pre-vote is answered with the term that was asked for (recv_request_vote.c), also by a
  *    server whose own term is later. The candidate never learns of the later term, and is refused
- *    for ever: if no other server has a log as long, none is elected. Therefore a refusal carries
- *    the later term, which the candidate takes over (recv_request_vote_result.c).
- * 15. A snapshot for a follower that cannot be reached is read from the disk with every heartbeat,
- *    whole: if it is large, the next read begins before the last has ended, and memory, threads and
- *    disk are kept from everything else. Therefore one is read at a time, and reading takes at most
- *    a tenth of the time. raft asks anew with each heartbeat that the follower rejects, so of the
- *    requests that have gathered meanwhile only one is served.
+ *    for ever: if no other server has an equally long log, no leader is elected. Therefore a
+ *    refusal carries the later term, which the candidate takes over (recv_request_vote_result.c).
+ * 15. If a follower that needs a snapshot cannot be reached, libraft reads the whole snapshot from
+ *    the disk with every heartbeat. If the snapshot is large, the next read begins before the last
+ *    has ended, and the reads use up memory, threads and disk time. Therefore the guard reads one
+ *    snapshot at a time, and reading takes at most a tenth of the time. raft asks anew with each
+ *    heartbeat that the follower rejects, so the guard serves only one of the requests that have
+ *    piled up meanwhile.
  * 16. libraft takes the address for a follower's snapshot from its configuration when reading the
  *    snapshot begins (legacy.c, legacyLoadSnapshot). A change of the configuration may have freed
  *    that address before the snapshot is sent. The guard looks the address up again; a server that
@@ -75,59 +79,63 @@
  * 17. A server refuses its vote as long as its own log does not say that it is a voter (election.c,
  *    electionVote). A server that was promoted, but has not been sent the entry that says so, may
  *    be needed for the majority that commits this entry: then no leader is elected. Therefore each
- *    server votes that is asked, and the candidate counts only the votes of servers that are voters
- *    in its own log.
+ *    server that is asked may vote, and the candidate counts only the votes of servers that are
+ *    voters in its own log.
  * 18. A server that does not stand for election never forgets a leader that is gone: see
  *    forget_leader.h.
- * 19. A voter that is demoted is sent the entry that says so at once, and does not stand for
- *    election from then on. If the leader dies before the other voters have the entry, they need
- *    the vote of the demoted one, whose log is longer: no leader is elected. Therefore a server
- *    that does not vote is sent a change of the configuration only when that is committed: by then
- *    the voters can elect one of themselves.
+ * 19. A voter that is demoted is immediately sent the entry that demotes it, and no longer stands
+ *    for election. If the leader dies before the other voters have the entry, they need the vote of
+ *    the demoted one, whose log is longer: no leader is elected. Therefore a server that does not
+ *    vote is sent a change of the configuration only after the change is committed: by then the
+ *    voters can elect one of themselves.
  * 20. A snapshot that was being read for a follower is sent even if closing the log has begun
  *    meanwhile (legacy.c, legacyLoadSnapshotCb): raft_uv then connects to that follower for ever,
  *    and the loop never ends. Therefore nothing is sent once closing has begun.
- * 21. If the first entries of the log are sent again to a follower that has replaced them by a
- *    snapshot meanwhile, it takes them for new ones (replication.c, checkConflictingEntries: no
+ * 21. A follower may be sent the first entries of the log again after it has replaced them by a
+ *    snapshot. The follower treats them as new entries (replication.c, checkConflictingEntries: no
  *    term at an index means no entry), appends them after all others, and reads beyond their end.
  *    The entries in a snapshot are committed, so the leader has them, too: the guard makes such a
  *    message begin after the snapshot.
- * 22. A leader that hands over tells its successor to take over (TimeoutNow) as soon as that
- *    acknowledges any entry, and only once (replication.c, replicationUpdate: match_index ==
- *    last_index, where last_index is that of the acknowledgement). If the successor lacks later
+ * 22. A leader that hands over tells its successor to take over (TimeoutNow) as soon as the
+ *    successor acknowledges any entry, and only once (replication.c, replicationUpdate: match_index
+ *    == last_index, where last_index is that of the acknowledgement). If the successor lacks later
  *    entries, it ignores the message, and nothing is committed until the attempt is given up.
  *    Therefore the message is sent only when the successor has all entries.
- * 23. A follower's rejection may arrive after its later acknowledgement. A leader that probes then
- *    goes back to entries that are acknowledged (progress.c, progressMaybeDecrement only asserts
- *    that it does not). Its count of entries in flight wraps around, and it sends that follower
- *    nothing but heartbeats for the rest of its term. Therefore a rejection never says that the
- *    follower has less than it has acknowledged.
+ * 23. A follower's rejection may arrive after its later acknowledgement. If the leader is probing
+ *    at that moment, it goes back to entries that are already acknowledged (progress.c,
+ *    progressMaybeDecrement only asserts that it does not). Its count of entries in flight wraps
+ *    around, and it sends that follower nothing but heartbeats for the rest of its term. Therefore
+ *    the guard corrects a rejection so that it never says that the follower has less than it has
+ *    acknowledged.
  * 24. A follower notes a configuration as committed only if it is still the newest when it is
- *    applied (replication.c, replicationApplyConfigurationChange). If the next change came before,
- *    snapshots get an older configuration, and so does the follower if that change is cut off: it
- *    may then lead beside another leader. A change is proposed only when the one before is
- *    committed, so the guard notes that when a change is appended.
- * 25. libraft has its log twice: the terms, and the entries. If it cannot add to the entries, it
- *    goes on with logs that differ (legacy.c, legacyHandleUpdateEntries). That happens without
- *    memory, and if an entry that was cut off comes back while a write or a message still holds
- *    it (log.c, refsTryInsert). The process ends then.
+ *    applied (replication.c, replicationApplyConfigurationChange). If the next change has already
+ *    arrived, snapshots get an older configuration. If that next change is cut off, the follower
+ *    also returns to an older configuration, and may then lead beside another leader. A leader
+ *    proposes a change only when the previous change is committed. So when a change is appended,
+ *    the guard notes the previous configuration as committed.
+ * 25. libraft keeps its log twice: as a list of terms, and as a list of entries. If it cannot add
+ *    to the entries, it goes on with lists that differ (legacy.c, legacyHandleUpdateEntries). That
+ *    happens if memory runs out, or if an entry that was cut off comes back while a write or a
+ *    message still holds it (log.c, refsTryInsert). In both cases the guard ends the process.
  * 26. raft_uv keeps the last three messages for a server that it cannot reach, and their entries
  *    stay in use. libraft's table of entries in use then grows with each later entry (log.c,
- *    refsInit), to the limit of heap.h. Therefore a server that is sent no entries any more is sent
- *    three messages that say nothing: nudge.c.
+ *    refsInit), to the limit of heap.h. Therefore, when raft stops sending entries to a server,
+ *    nudge.c sends that server three empty messages, which push the old ones out.
  * 27. A pre-vote is granted or refused with the next term, which has not begun. If the candidate is
- *    a follower again by then, it may take that term over (recv_request_vote_result.c reads a
- *    candidate's field in any state), and so depose a working leader. Therefore such an answer is
- *    dropped.
+ *    a follower again when the answer arrives, it may take that term over
+ *    (recv_request_vote_result.c reads a candidate's field in any state), and so depose a working
+ *    leader. Therefore such an answer is dropped.
  * 28. A snapshot that comes while another one is being installed is ignored, and never freed
  *    (replication.c, replicationInstallSnapshot). A leader sends a large snapshot several times,
- *    since the follower rejects heartbeats until it has one. Therefore the guard drops it.
- * 29. A snapshot is sent as it is on the disk. A follower replaces its log by one that has rotted,
- *    and is lost, too. If the snapshot cannot be read, libraft frees pointers that it never set
- *    (legacy.c, legacyLoadSnapshotCb). Therefore the guard checks what was read, and in both cases
- *    sends nothing. The leader takes a new snapshot: guard_take_snapshot_fault().
- * 30. A tick sends no heartbeat to a follower that was sent anything lately. The next tick takes
- *    that follower for unreachable, since it has not answered in between (timeout.c,
+ *    since the follower rejects heartbeats until it has one. Therefore the guard drops a snapshot
+ *    that comes during an installation.
+ * 29. A snapshot is sent as it is on the disk. If the snapshot is corrupt, the follower replaces
+ *    its log by it, and so loses its own data, too. If the snapshot cannot be read, libraft frees
+ *    pointers that it never set (legacy.c, legacyLoadSnapshotCb). Therefore the guard checks what
+ *    was read, and in both cases sends nothing. The leader takes a new snapshot:
+ *    guard_take_snapshot_fault().
+ * 30. A tick sends no heartbeat to a follower that was sent anything lately. The next tick
+ *    considers that follower unreachable, since it has not answered in between (timeout.c,
  *    checkContactQuorum), and from then on sends it entries only with heartbeats. So an idle
  *    cluster commits up to a heartbeat late, and renewals of leases miss their pulses. Therefore
  *    each tick sends heartbeats to all.
@@ -173,29 +181,29 @@ int guard_send(struct guard *g, struct raft_io_send *req, const struct raft_mess
  * not sent, incoming ones are dropped, and no time passes in which it could stand for election. */
 void guard_hold(struct guard *g, bool held);
 
-/* Let the server lead whose log ends with entry `index` of `term`, the longest log of the others:
- * see precedence.h. 0, 0: any server may lead. */
+/* Let the server with the longest log of the others lead: see precedence.h. That log ends with
+ * entry `index` of `term`. If both are 0, any server may lead. */
 void guard_let_lead(struct guard *g, raft_term term, raft_index index);
 
-/* Call `reached` (NULL: no longer) when the log of server `id` has grown on its disk: it then has
- * all that the leader of `term` had up to entry `index`. This is done for this server and, while it
- * leads, for its followers, always before the leader counts the entry: so what a server has helped
- * to commit was reported before. Also call `reached` with index 0 for each server that leads,
- * stands for election or votes in `term`. */
+/* Call `reached` (NULL: no longer) when the log of server `id` has grown on its disk: that log then
+ * has all that the leader of `term` had up to entry `index`. The guard reports this server's log
+ * and, while this server leads, its followers' logs. It always reports an entry before the leader
+ * counts it. So an entry that a server has helped to commit has already been reported. Also call
+ * `reached` with index 0 for each server that leads, stands for election or votes in `term`. */
 void guard_on_reach(struct guard *g,
                     void (*reached)(raft_id id, raft_term term, raft_index index, void *data),
                     void *data);
 
-/* Ask `has_room` whether a snapshot of so many bytes fits on the disk. See 10. NULL: always. */
+/* Ask `has_room` whether a snapshot of `bytes` fits on the disk (see 10). NULL: it always fits. */
 void guard_ask_room(struct guard *g, bool (*has_room)(uint64_t bytes, void *data), void *data);
 
 /* Set the folder of the segments, for 12; borrowed. NULL: assume that each cut succeeds. */
 void guard_set_folder(struct guard *g, const char *dir);
 
-/* Get for how long the oldest append has been under way; 0: none is. */
+/* Get how long the oldest append has been under way; 0 if no append is under way. */
 uint64_t guard_writing_ms(const struct guard *g);
-/* Get for how long no append has finished although one is under way: a slow disk finishes some, one
- * that hangs does not. */
+/* Get how long appends have been under way without any of them finishing. A slow disk finishes some
+ * appends; a disk that hangs finishes none. */
 uint64_t guard_stalled_ms(const struct guard *g);
 
 /* Get when entry `index` came to this node's log, as its own proposal or in a leader's message, on
@@ -209,19 +217,19 @@ bool guard_is_taking_snapshot(const struct guard *g);
  * 0: no read has failed since the last call. See 29. */
 int guard_take_snapshot_fault(struct guard *g);
 
-/* Announce that the next snapshot of this node's own state has no bytes yet when raft asks to write
- * it. The guard then holds it until guard_give_image(). */
+/* Announce that the data of this node's next own snapshot will not be ready when raft asks to write
+ * it. The guard then holds the snapshot until guard_give_image(). */
 void guard_expect_image(struct guard *g);
-/* Write the snapshot that is held. `release` is called once `image` is not needed any more. `image`
- * NULL: give the snapshot up. raft is told RAFT_CANCELED, as if its I/O were being closed; in
- * builds without assertions, as Debian's are, this only ends this snapshot. If raft was closed
- * meanwhile nothing is written. */
+/* Write the snapshot that is held. `release` is called once `image` is not needed any more. If
+ * `image` is NULL, give the snapshot up: raft is told RAFT_CANCELED, as if its I/O were being
+ * closed; in builds without assertions, as Debian's are, this only ends this snapshot. If raft was
+ * closed meanwhile nothing is written. */
 void guard_give_image(struct guard *g, const struct raft_buffer *image, void (*release)(void *data),
                       void *data);
 
 /* Call `installing` for each snapshot from the leader before it is written. If it returns true,
- * raft is not told that the snapshot is installed before guard_has_read() is called, and `image`
- * stays valid until then. */
+ * the guard waits for guard_has_read() before it tells raft that the snapshot is installed. `image`
+ * stays valid until that call. */
 void guard_on_install(struct guard *g,
                       bool (*installing)(const struct raft_buffer *image, void *data), void *data);
 void guard_has_read(struct guard *g);

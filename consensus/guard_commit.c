@@ -1,16 +1,16 @@
 /* Tells raft little by little what is committed.
  *
- * libraft applies all entries up to the commit index in one go. After a moment without a processor,
- * or after a restart, those are thousands of commands, and leases are renewed by the same loop. So
- * once a turn of the loop has applied enough, the messages that follow wait for the next turn; and
- * a message lets a server commit only what one turn may apply. Raft is told the rest in the turns
- * that follow: a follower by an empty AppendEntries with a higher commit index, a leader by the
- * same answer of its follower with a higher last index.
+ * libraft applies all entries up to the commit index in one go. After the process got no processor
+ * time for a moment, or after a restart, that can be thousands of commands. The loop that applies
+ * them must also renew leases. So once a turn of the loop has applied enough, the messages that
+ * follow wait for the next turn; and a message lets a server commit only what one turn may apply.
+ * Raft is told the rest in the turns that follow. A follower gets an empty AppendEntries with a
+ * higher commit index. A leader gets its follower's answer again, with a higher last index.
  *
- * Invariant: raft is given only messages that their sender could have sent in that term. To a
- * follower these are a lower commit index than the leader has sent, and heartbeats after an entry
- * that the leader has sent; to a leader, an answer that acknowledges a part of the entries that the
- * follower has. */
+ * Invariant: raft is given only messages that their sender could have sent in that term. A follower
+ * may be given a lower commit index than the leader has sent, and heartbeats after an entry that
+ * the leader has sent. A leader may be given an answer that acknowledges a part of the entries that
+ * the follower has. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -63,10 +63,10 @@ static void forget(struct later *l)
     *l = (struct later){0};
 }
 
-/* Lower `target` to the last entry on the disk while the disk hangs. libraft applies entries that a
- * message brings for the second time even if they are not written. But the log of a node whose disk
- * hangs must lag, because the cluster gives a node that lags nothing new to do (consistency.md). A
- * disk that is only slow finishes writes, and does not make its node wait. */
+/* Lower `target` to the last entry on the disk while the disk hangs. If a message brings entries
+ * for the second time, libraft applies them even if they are not written yet. But the log of a node
+ * whose disk hangs must lag, because the cluster gives a node that lags nothing new to do
+ * (consistency.md). A disk that is only slow finishes writes, and does not make its node wait. */
 static raft_index writable(const struct guard *g, raft_index target)
 {
     enum { HANGS_MS = 1000 };

@@ -99,8 +99,9 @@ int guard_take_snapshot_fault(struct guard *g)
     return fault;
 }
 
-/* Keep one of the requests that wait, and answer the others with nothing: see guard.h, 15. They do
- * not say which follower they are for, so `draw` chooses, and each follower has its chance. */
+/* Keep one of the requests that wait, and answer the others with nothing: see guard.h, 15. A
+ * request does not say which follower it is for. So `draw` chooses the request, which gives each
+ * follower a chance. */
 static void keep_one_get(struct guard *g, uint64_t draw)
 {
     struct guarded_get *get = g->gets, *next;

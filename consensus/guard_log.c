@@ -50,8 +50,8 @@ static void writing_remove(struct guard *g, struct guarded_append *a)
 }
 
 /* Note that the log will end at `last`, or be written anew from there. libraft truncates while
- * earlier writes are under way, whose callbacks come later. These must not raise the mark above
- * `last`: the log may end below that, although nothing was lost. */
+ * earlier writes are under way, whose callbacks come later. These callbacks must not raise the mark
+ * above `last`. Otherwise the log could end below the mark, although nothing was lost. */
 static void log_ends_at(struct guard *g, uint64_t last)
 {
     for (struct guarded_append *a = g->writing; a != NULL; a = a->next)
@@ -95,7 +95,7 @@ int guard_truncate(struct raft_io *io, raft_index index)
     bool cuts = index < g->next_append; /* libraft calls this before every append. */
 
     assert(index > 0);
-    /* Lower the mark before the cut: a crash in between must find it lowered. */
+    /* Lower the mark before the cut: after a crash in between, the mark must already be low. */
     log_ends_at(g, index - 1);
     if (!cuts)
         return 0;
@@ -106,7 +106,8 @@ int guard_truncate(struct raft_io *io, raft_index index)
     return 0;
 }
 
-/* Have further writes wait if a full segment is still not closed, before another one is full. */
+/* If a full segment is still not closed, hold back further writes before another segment is
+ * full. */
 static void hold_if_unclosed(struct guard *g, size_t written)
 {
     g->unlooked += written;
@@ -118,7 +119,7 @@ static void hold_if_unclosed(struct guard *g, size_t written)
         cut_hold_until_closed(&g->cut);
 }
 
-/* Report how far this leader's own log reaches: a leader takes nothing back in its own term. */
+/* Report how far this leader's own log reaches: a leader removes no entries during its own term. */
 static void tell_own_reach(const struct guard *g, uint64_t last)
 {
     struct raft *r = g->io->data;
@@ -454,8 +455,9 @@ struct raft_configuration guard_copy_configuration(const struct raft_configurati
 }
 
 /* Correct the configuration in a snapshot of this node's own state (guard.h, 6). The snapshot holds
- * every entry up to its index, so the last configuration up to there belongs to it, even if raft
- * does not call that one committed yet. Returns whether it was changed. */
+ * every entry up to its index, so it must have the last configuration up to that index, even if
+ * raft has not noted that configuration as committed yet. Returns whether the snapshot was
+ * changed. */
 static bool correct_configuration(const struct raft *r, struct raft_snapshot *s)
 {
     raft_index index = r->configuration_uncommitted_index;
@@ -477,9 +479,9 @@ static void put_start(struct guarded_put *p)
 }
 
 /* Note where the open segment belongs, for the next start: segments_close_left(). raft_uv closes
- * that segment when it writes a snapshot, and reports no error of it. Invariant: no snapshot is
- * written before the disk has the note, since this process may end as soon as there is a
- * snapshot. */
+ * that segment when it writes a snapshot, and does not report if closing fails. Invariant: no
+ * snapshot is written before the disk has the note, since this process may end as soon as there is
+ * a snapshot. */
 static void note_open_segment(struct guard *g, struct guarded_put *p)
 {
     g->noting = p;

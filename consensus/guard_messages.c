@@ -191,7 +191,7 @@ static void hear_result(struct guard *g, const struct raft_io *io, const struct 
 }
 
 /* Get the term that the sender of `m` has stored on its disk: a server stores a term before it says
- * anything in it. 0: `m` shows none. A pre-vote does not, since its term may never begin. */
+ * anything in it. 0: `m` shows none. A pre-vote shows none, since its term may never begin. */
 static raft_term term_of(const struct raft_message *m)
 {
     switch (m->type) {
@@ -226,8 +226,8 @@ static bool can_install(const struct guard *g, const struct raft_install_snapsho
     return g->has_room == NULL || g->has_room(s->data.len, g->room_data);
 }
 
-/* Copy a message for a later turn of the loop, with its address, which belongs to a connection that
- * may be gone by then. */
+/* Copy a message for a later turn of the loop. Copy its address, too: the address belongs to a
+ * connection, which may be gone by that turn. */
 static struct delayed *delayed_new(const struct raft_message *message)
 {
     size_t size = strlen(message->server_address) + 1;
@@ -266,8 +266,8 @@ static void drop_early(struct guard *g)
     g->early = NULL;
 }
 
-/* Keep a snapshot from the leader until the one that is being taken is done: the leader would
- * repeat it only after 5 s. */
+/* Keep a snapshot from the leader until this node has finished taking its own: the leader would
+ * send its snapshot again only after 5 s. */
 static void keep_early(struct guard *g, const struct raft_message *snapshot)
 {
     drop_early(g);
@@ -304,8 +304,9 @@ static void recv_result(struct guard *g, struct raft_io *io, struct raft_message
             delay_first(g, message);
             return;
         }
-        /* No majority has that part, and therefore none has the rest; or the part is of former
-         * terms, and raft commits those only together with an entry of the present term. */
+        /* The part committed nothing. Either no majority has the part, and therefore no majority
+         * has the rest. Or its entries are of former terms, and raft commits those only together
+         * with an entry of the present term. */
     }
     g->recv(io, message);
 }
@@ -507,8 +508,8 @@ int guard_io_send(struct raft_io *io, struct raft_io_send *req, const struct raf
         corrected.request_vote_result.term = answered_term(io, &message->request_vote_result);
         message = &corrected;
     } else if (message->type == RAFT_APPEND_ENTRIES_RESULT && g->is_stale) {
-        /* libraft leaves the fields about its log uninitialized here. If the receiver by now leads
-         * in the answer's term, it would take them for an acknowledgement. */
+        /* libraft leaves the fields about its log uninitialized here. If the receiver has become
+         * leader in the answer's term, it would read these fields as an acknowledgement. */
         corrected = *message;
         corrected.append_entries_result.rejected = 0;
         corrected.append_entries_result.last_log_index = 0;

@@ -8,7 +8,7 @@
 #include "consensus/precedence.h"
 #include "consensus/resend.h"
 
-/* raft_uv keeps two. */
+/* raft_uv keeps two snapshots. */
 enum { SNAPSHOTS_KEPT = 4 };
 
 /* Enough for the entries that wait to be committed, except when a log is read or sent again. */
@@ -18,7 +18,7 @@ enum { ARRIVALS_KEPT = 1024 };
  * committed. */
 enum { SIZES_KEPT = 32768 };
 
-/* How far the leader has committed, if raft has been told of a part only. */
+/* The leader's commit index, kept while raft has been told only a lower one. */
 struct later {
     raft_index target;           /* Last committed entry; 0: raft knows all. */
     struct raft_message message; /* AppendEntries without entries that tells raft. */
@@ -76,12 +76,12 @@ struct guard {
     struct forget_leader forget_leader;
     struct cut cut;
     struct guarded_get *gets, **gets_tail; /* Reads of snapshots for followers that wait. */
-    bool getting;                          /* One is being read. */
-    uint64_t get_next_ms;                  /* Do not begin the next one before. */
+    bool getting;                          /* A snapshot is being read. */
+    uint64_t get_next_ms;                  /* Earliest time to begin the next read. */
     bool (*checking)(const struct raft_buffer *image, void *data);
     void *check_data;
-    struct guarded_get *checked; /* The one that a thread is checking; NULL: none. */
-    bool withholding;            /* raft is being given an empty one: send nothing. */
+    struct guarded_get *checked; /* Read that a thread is checking; NULL: none. */
+    bool withholding;            /* raft is being given an empty snapshot: send nothing. */
     int snapshot_fault;          /* See guard_take_snapshot_fault(). */
     raft_io_close_cb closed;     /* raft's callback; NULL: closing has not begun. */
     uint32_t sizes[SIZES_KEPT];  /* Bytes of entry `index`, at index % SIZES_KEPT. */
@@ -120,10 +120,11 @@ void guard_free_snapshot(struct raft_snapshot *s); /* NULL is fine. */
 void guard_cancel_put(struct guard *g);
 /* Begin to write the snapshot that waits for note_open_segment(), if the disk has that note. */
 void guard_go_on_putting(struct guard *g);
-/* Finish closing raft, if closing has begun and no thread reads memory any more that raft frees
- * then. */
+/* Finish closing raft, if closing has begun. Do nothing while a thread still reads memory that raft
+ * frees when it closes. */
 void guard_go_on_closing(struct guard *g);
-/* Check whether the cut under way is done; then go on writing. Ends the process if it failed. */
+/* Check whether the cut under way is done; then go on writing. Ends the process if the cut
+ * failed. */
 void guard_watch_cut(struct guard *g);
 
 /* ---------------------------------------------------------------- guard_get.c */

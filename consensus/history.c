@@ -137,8 +137,8 @@ static uint32_t read_entries(struct history *h, const struct raft_file *f, uint6
     return code;
 }
 
-/* Read a segment. If it is closed meanwhile, it gets another name: then return ERROR_RETRY, and
- * reading starts all over. */
+/* Read a segment. If raft has closed the segment meanwhile, it has another name. In that case
+ * return ERROR_RETRY, and reading starts from the beginning. */
 static uint32_t read_segment(struct history *h, const char *name, uint64_t index)
 {
     struct raft_file f = {0};
@@ -173,9 +173,10 @@ static uint32_t read_closed(struct history *h)
     return code;
 }
 
-/* Get the index of the first entry in the open segments, whose names do not tell it: they follow
- * the last closed one or, if there is none, the newest snapshot, since libraft closes open segments
- * when it takes a snapshot, and begins anew when it installs one. */
+/* Get the index of the first entry in the open segments; their names do not tell it. The open
+ * segments follow the last closed segment or, if there is none, the newest snapshot. The reason is
+ * that libraft closes open segments when it takes a snapshot, and begins a new log when it installs
+ * one. */
 static uint64_t open_begin(const struct history *h)
 {
     uint64_t closed = 0, snapshot = 0;

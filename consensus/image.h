@@ -7,7 +7,7 @@
  *   8 bytes "HFSNAP01", u64 position, u64 length, u64 XXH3 of position, length
  *   and state, then the state, zero-padded to a multiple of 8
  *
- * and nothing is restored that does not agree with it. Pure functions. */
+ * and a snapshot is restored only if its state agrees with this header. Pure functions. */
 #ifndef HOLDFAST_CONSENSUS_IMAGE_H
 #define HOLDFAST_CONSENSUS_IMAGE_H
 

@@ -7,8 +7,8 @@
  *   installed:  guard_snapshot_put() -> the disk, and beside it a thread that reads the state
  *               -> both done: raft has it restored, which only takes the result over
  *
- * raft does not notice: to it the disk takes a little longer. Whatever raft holds back while a
- * snapshot is taken or installed, it holds back until all this is done. */
+ * raft does not notice these steps: the disk only seems to take a little longer. The work that raft
+ * holds back while a snapshot is taken or installed waits until all steps are done. */
 #include <assert.h>
 #include <stdlib.h>
 
@@ -20,7 +20,7 @@
 #include "consensus/heap.h"
 #include "consensus/image.h"
 
-enum { LARGE_BYTES = 1 << 20 }; /* Smaller snapshots take up to some 10 ms. */
+enum { LARGE_BYTES = 1 << 20 }; /* Smaller snapshots take at most about 10 ms. */
 
 /* The next snapshot may be larger than the last one by all that was applied since. */
 bool image_is_large(const struct consensus *c)

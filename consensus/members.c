@@ -1,8 +1,9 @@
 /* The members of the raft configuration, and changes of it.
  *
- * libraft takes one change at a time and is built without asserts, so conditions that it only
- * asserts are checked here first: a second request would overwrite the first, whose callback then
- * never comes (`legacy.change`), and raft_add() and raft_remove() take leadership for granted. */
+ * libraft takes one change at a time and is built without asserts, so this file first checks the
+ * conditions that libraft only asserts. A second request would overwrite the first one
+ * (`legacy.change`), whose callback would never come. raft_add() and raft_remove() assume that this
+ * node is the leader. */
 #include <assert.h>
 #include <stdlib.h>
 

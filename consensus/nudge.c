@@ -22,7 +22,7 @@ struct told {
     struct raft_append_entries message;
     raft_index last_index; /* Index of the last entry sent, */
     raft_term last_term;   /* and its term. */
-    bool may_wait;         /* raft_uv may still keep it. */
+    bool may_wait;         /* The message may still be in raft_uv's queue. */
 };
 
 struct nudge {
@@ -118,8 +118,8 @@ static void on_timer(uv_timer_t *timer)
         uv_timer_start(timer, on_timer, NUDGE_MS, 0);
 }
 
-/* Push the last messages for a peer out of raft_uv's queue, if raft sends it no more: see guard.h,
- * 26. Each server ignores an answer of term 0. */
+/* Push the last messages for a peer out of raft_uv's queue, if raft no longer sends to that peer:
+ * see guard.h, 26. The new messages are answers of term 0, which each server ignores. */
 static void displace_waiting(struct nudge *n, struct told *t)
 {
     struct raft_message nothing = {

@@ -1,16 +1,16 @@
-/* Makes a server that has just been started let a longer log lead first.
+/* Makes a server that has just started leave the leadership to a server with a longer log.
  *
  * Raft elects a server whose log a majority finds long enough. That log has all that was committed,
  * as long as each voter of the majority remembers what it acknowledged. A voter whose folder was
- * set back does not remember, and may not show it (node/marks.h). It would elect a server that was
- * away, or be elected by it, though the server that has the entries is there, too. Nobody can tell
- * whether a leader was set back: its disk may only have been the slower one.
+ * set back does not remember, and may not show it (node/marks.h). That voter and a server that was
+ * away could elect one of themselves, although the server that has the entries is reachable, too.
+ * Nobody can tell whether a leader was set back: its disk may only have been the slower one.
  *
  * So a server that starts is told how long the others' logs are. As long as its own log is shorter
  * than the longest of them, it neither stands for election nor votes for a server with a shorter
- * log. *Invariant:* such an election loses no entry that is on a voter whose log length this server
- * was told. This costs no safety, since a vote may always be refused. The caller must see to it
- * that nobody waits for ever for a server that cannot lead. Loop thread. */
+ * log. *Invariant:* if this server was told the length of a voter's log, such an election loses no
+ * entry of that log. Raft stays safe, since a server may always refuse its vote. The caller must
+ * ensure that no server waits for ever for a server that cannot lead. Loop thread. */
 #ifndef HOLDFAST_CONSENSUS_PRECEDENCE_H
 #define HOLDFAST_CONSENSUS_PRECEDENCE_H
 

@@ -12,17 +12,17 @@
 enum {
     /* Limit of the work in an entry, which is applied in one piece. Commands of this many bytes can
      * move some 30 groups of 8 resources. That takes 10 ms, and more while a snapshot is written:
-     * then the kernel first copies most of the memory that changes. */
+     * during that time the kernel must first copy most of the memory that changes. */
     BATCH_WORK_MAX = 4 << 10,
     BATCH_BYTES_MAX = 64 << 10, /* Limit for commands that are less work than their length. */
-    /* Limit of the work in entries that raft has and that are not applied. A renewal of a lease
-     * waits behind all of these, so further batches are kept out of the log meanwhile. */
+    /* Limit of the work in entries that were given to raft and are not applied yet. A renewal of a
+     * lease waits behind all of these, so further batches are kept out of the log meanwhile. */
     UNDER_WAY_WORK_MAX = 8 * BATCH_WORK_MAX,
 };
 
 void consensus_on_hurry(uv_idle_t *handle)
 {
-    (void)handle; /* Only has to be active. */
+    (void)handle; /* The handle only has to be active. */
 }
 
 static struct batch *batch_new(struct consensus *c)
@@ -160,9 +160,9 @@ uint64_t proposals_setback_ms(const struct consensus *c)
 }
 
 /* Get the stamp for the next entry: the wall clock, but never behind the time that the state has
- * reached plus the time passed since. Otherwise the state machine would ignore the stamps, its time
- * would stand still, and with it every delay. If the wall clock is behind by more than
- * proposals_setback_ms(), use it all the same: the state's time then goes back. */
+ * reached plus the time passed since. Otherwise the state machine would ignore the stamps: its time
+ * would stand still, and no delay would run out. If the wall clock is behind by more than
+ * proposals_setback_ms(), use the wall clock anyway: the state's time then goes back. */
 static uint64_t next_stamp_ms(const struct consensus *c)
 {
     uint64_t wall = clock_wall_ms();
@@ -209,8 +209,9 @@ static void queue_gathered(struct consensus *c)
     c->gathering = NULL;
 }
 
-/* Invariant: no batch stays queued from one term to another, since each turn in which this node
- * does not lead refuses them all. A barrier must show that its node led when it was asked for. */
+/* Invariant: no batch stays queued from one term to another, since all queued batches are refused
+ * in each turn in which this node does not lead. A barrier needs this invariant: it must show that
+ * this node was the leader when the barrier was requested. */
 void proposals_flush(struct consensus *c)
 {
     struct batch *b;

@@ -28,9 +28,9 @@ struct raft_file {
     size_t len;
     size_t room; /* Of `data`. */
 };
-/* Read a file. `f` is zeroed, or was used for another file, whose memory is used again: a system
- * may take longer to give 8 MiB of new memory than to fill it. Returns 0, or the code of what
- * failed: then there is nothing to free. */
+/* Read a file. `f` must be zeroed, or hold another file. The memory of that file is reused, because
+ * the system may take longer to provide 8 MiB of new memory than to fill it. Returns 0 or an error
+ * code; after an error there is nothing to free. */
 uint32_t raft_file_read(const char *path, struct raft_file *f);
 void raft_file_free(struct raft_file *f);
 

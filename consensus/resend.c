@@ -10,7 +10,8 @@ static unsigned part_of(const struct raft_append_entries *a)
     return n;
 }
 
-/* Get the position of server `id`, else of a free place; RESEND_SERVERS_MAX: there is neither. */
+/* Get the position of server `id` or, if it has none, of a free place. Returns RESEND_SERVERS_MAX
+ * if there is neither. */
 static unsigned place_of(const struct resend *r, raft_id id)
 {
     unsigned i = 0;

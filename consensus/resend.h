@@ -1,21 +1,23 @@
 /* Limits how often a leader repeats entries that a follower does not acknowledge.
  *
- * Once a follower has missed one message, libraft sends it all that it lacks, up to as many entries
- * as may be in flight, with every heartbeat, until the follower has written more than before
- * (progress.c: PROBE ends only when match_index rises). A follower whose disk is full writes
- * nothing for hours: it is sent 25 MB twelve times a second, and because of that leader and
- * follower lose their elections and leases. (Measured: 344 MB/s on loopback.)
+ * Once a follower has missed one message, libraft sends it all missing entries with every
+ * heartbeat, up to as many as may be in flight. libraft goes on with this until the follower has
+ * written more than before (progress.c: PROBE ends only when match_index rises). A follower whose
+ * disk is full writes nothing for hours: it is sent 25 MB twelve times a second, and this load
+ * makes leader and follower lose their elections and leases. (Measured: 344 MB/s on loopback.)
  *
- * Therefore, entries that were sent twice from the same index on are repeated after pauses that
- * double, and only a part of them; in between, heartbeats without entries are sent. A leader
- * repeats from the same entry only while it probes, when it does not count entries as sent. If it
- * did count them, the follower would find a gap and report it.
+ * Therefore, once the leader has sent entries twice starting at the same index, it repeats only a
+ * part of them, and only after a pause that doubles each time. In between, it sends heartbeats
+ * without entries. A leader repeats from the same entry only while it probes, and while it probes
+ * it does not count entries as sent. If it did count them, the follower would find a gap and report
+ * it.
  *
  * Invariant: a follower that is back gets entries with the heartbeat after its first answer,
- * however often they were repeated before. The pauses are for followers that answer and write
- * nothing; for one that was silent for RESEND_SILENT_MS and answers, the count begins anew.
- * Otherwise a node that returns would wait for as long as it was away, and meanwhile the loss of
- * another one would leave no majority that could commit. Pure; loop thread only. */
+ * however often they were repeated before. The pauses are for followers that answer but write
+ * nothing. If a follower answers after a silence of at least RESEND_SILENT_MS, the count of
+ * repetitions starts again. Otherwise a node that returns would wait for as long as it was away,
+ * and meanwhile the loss of another one would leave no majority that could commit. Pure; loop
+ * thread only. */
 #ifndef HOLDFAST_CONSENSUS_RESEND_H
 #define HOLDFAST_CONSENSUS_RESEND_H
 

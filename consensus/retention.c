@@ -43,8 +43,8 @@ unsigned retention_trailing(const struct retention *r)
             break;
         kept++;
     }
-    /* The ring lacks the entries from before this process started. Keep these, too, up to the
-     * configured number. */
+    /* The ring lacks the entries from before this process started. Keep those entries, too, up to
+     * the configured number. */
     if (kept == r->count && r->count < r->trailing)
         return r->trailing;
     return kept > 0 ? kept : 1;

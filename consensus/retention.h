@@ -4,8 +4,8 @@
  * log. It then needs no snapshot: to install one is slow, and libraft has bugs there. But an entry
  * holds all commands of a turn of the loop, and libraft keeps every entry in memory until it is
  * compacted away: under heavy load 16384 entries would be hundreds of megabytes. Therefore bytes
- * are counted as well: a snapshot is due after `RETENTION_BYTES`, and entries of no more than that
- * are kept. Pure arithmetic; loop thread. */
+ * are counted as well: a snapshot is due after `RETENTION_BYTES`, and the log keeps at most that
+ * many bytes of the snapshot's entries. Pure arithmetic; loop thread. */
 #ifndef HOLDFAST_CONSENSUS_RETENTION_H
 #define HOLDFAST_CONSENSUS_RETENTION_H
 
@@ -30,7 +30,7 @@ void retention_release(struct retention *r);
 void retention_note(struct retention *r, size_t len);
 /* Return whether so many bytes were applied that a snapshot should be taken now. */
 bool retention_is_due(const struct retention *r);
-/* Get how many of the last entries in a snapshot taken now to keep in the log; at least 1. */
+/* If a snapshot is taken now, get how many of its last entries to keep in the log; at least 1. */
 unsigned retention_trailing(const struct retention *r);
 /* After a snapshot, subtract the `bytes` of the entries that it contains from the count. */
 void retention_restart(struct retention *r, uint64_t bytes);

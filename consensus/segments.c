@@ -24,7 +24,8 @@ bool segments_sync(const char *dir)
     return good;
 }
 
-/* Get the next entry of a folder. NULL: there is none, or *ok is false, with errno. */
+/* Get the next entry of a folder. Returns NULL at the end, and also on an error: in that case *ok
+ * is false and errno is set. */
 static const struct dirent *next_entry(DIR *d, bool *ok)
 {
     errno = 0;
@@ -35,8 +36,8 @@ static const struct dirent *next_entry(DIR *d, bool *ok)
 }
 
 /* Return whether an open segment has been written to; one that was only prepared begins with
- * zeros. Also true if the file is gone: it may just have been renamed as a closed segment, which is
- * missing in the list that was read before. */
+ * zeros. Also true if the file is gone: it may just have been closed and renamed, and the list of
+ * files that was read earlier lacks the new name. */
 static bool is_written(const char *dir, const char *name)
 {
     char *path = xasprintf("%s/%s", dir, name);
@@ -210,8 +211,8 @@ static uint32_t sync_all(const struct listing *l, char **ret_why)
     return error_from_errno(EIO);
 }
 
-/* Remove all files that must go, after making durable what remains. Open segments go first: whether
- * they must go depends on the closed ones. */
+/* Make the folder durable, then remove all files for which is_to_go() holds. Remove open segments
+ * first, because the decision about them depends on the closed ones. */
 static uint32_t drop_all(const struct listing *l, uint64_t cut, char **ret_why)
 {
     static const enum raft_file_kind order[] = {RAFT_FILE_OPEN, RAFT_FILE_CLOSED};
@@ -268,7 +269,7 @@ static const struct file *oldest_open(const struct listing *l)
     return oldest;
 }
 
-/* Get the closed segment that begins first at `index` or later; NULL. */
+/* Get the first closed segment that begins at `index` or later; NULL if there is none. */
 static const struct file *closed_from(const struct listing *l, uint64_t index)
 {
     const struct file *next = NULL;

@@ -28,13 +28,13 @@ bool segments_sync(const char *dir);
 
 /* Repair the folder if the process ended while libraft cut the log off at entry `cut`. Call this
  * before the log is loaded. The repaired log has all entries before the cut, and may have some of
- * the old entries from the cut on. Those do no harm: they were never acknowledged, and no new entry
- * is written before a cut is complete. This function removes:
+ * the old entries at or after the cut. Those entries do no harm: they were never acknowledged, and
+ * no new entry is written before a cut is complete. This function removes:
  *
  * - all segments, if a snapshot has all entries before the cut;
  * - closed segments that begin at the cut or later;
  * - open segments, if the closed ones go up to the cut without a gap: the open ones then hold only
- *   entries from the cut on, and libraft would give these wrong numbers;
+ *   entries at or after the cut, and libraft would give these entries wrong indices;
  * - the new, shorter segment, complete or not, if the old one still exists.
  *
  * Returns 0, or an error code with *ret_why (to free). Can be repeated after a crash. */
@@ -45,14 +45,14 @@ uint32_t segments_repair(const char *dir, uint64_t cut, char **ret_why);
 uint64_t segments_open_first(const char *dir);
 
 /* Close a segment that the former process failed to close. Call this before the log is loaded.
- * An open segment has no index in its name, so libraft takes its entries for those that follow the
- * closed segments or, if there are none, the newest snapshot. It would apply them twice in these
- * cases:
+ * An open segment has no index in its name, so libraft assumes that its entries follow the closed
+ * segments or, if there are none, the newest snapshot. libraft would apply these entries twice in
+ * these cases:
  *
  * - The segment was to be closed for a snapshot. raft_uv writes the snapshot although closing has
  *   failed, and may remove all earlier segments. `open` tells where the segment belongs: acked.h.
- * - A later segment was closed, as at an orderly stop. The gap before that one tells where the open
- *   one belongs.
+ * - A later segment was closed, as at an orderly stop. The gap before the later segment tells where
+ *   the open segment belongs.
  *
  * Return 0, or an error code with *ret_why (to free). Can be repeated after a crash. */
 uint32_t segments_close_left(const char *dir, struct acked_open open, char **ret_why);

@@ -29,10 +29,10 @@ static void put_off(struct consensus *c, unsigned ms)
 /* Return whether all full segments are closed; only then may a snapshot be taken. Ends the process
  * if one stays open.
  *
- * An open segment has no index in its name: the next start takes it for the continuation of the
- * closed ones. If a segment could not be closed and later ones were, entries are missing between
- * the closed segments, and the start is refused. But if a snapshot has the missing entries, the gap
- * does not show, and the entries in the open segment are taken for later ones. Therefore no
+ * An open segment has no index in its name: the next start assumes that it continues the closed
+ * segments. If a segment could not be closed and later ones were, entries are missing between the
+ * closed segments, and the start is refused. But if a snapshot has the missing entries, the gap
+ * does not show, and the entries in the open segment are mistaken for later entries. Therefore no
  * snapshot is taken while a full segment is open. The process ends before a later segment is
  * closed, so that the next start reads all in order. */
 static bool is_closed(struct consensus *c)
@@ -50,7 +50,7 @@ static bool is_closed(struct consensus *c)
 
 /* Return whether the disk answers. If it does not, reading a folder would block. Renewals of leases
  * are written several times a second, so a write that does not end shows that the disk hangs. A
- * snapshot that was put off for that is taken when the disk answers again. */
+ * snapshot that was put off because the disk hung is taken when the disk answers again. */
 bool snapshot_disk_answers(const struct consensus *c)
 {
     enum { HANGS_MS = 500 };

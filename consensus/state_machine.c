@@ -11,8 +11,8 @@
 #include "consensus/image.h"
 
 /* Get when the entry that is being applied came to the log. libraft raises last_applied only after
- * fsm_apply() has returned (legacy.c, applyCommand). Should it ever do so earlier, the result would
- * be too late, which is safe. */
+ * fsm_apply() has returned (legacy.c, applyCommand). If libraft ever raised it earlier, this
+ * function would return a time that is too late, which is safe. */
 static uint64_t arrived_ms(const struct consensus *c)
 {
     raft_index index = raft_last_applied((struct raft *)&c->raft) + 1;

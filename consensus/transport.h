@@ -31,7 +31,7 @@ struct transport_config {
     const char *address;
     const char *disk;
     uint32_t id;
-    uint32_t epoch; /* Nodes of another one are refused, in both directions. */
+    uint32_t epoch;    /* Nodes of another epoch are refused, in both directions. */
     uint64_t founders; /* See founders.h; 0: none. */
     unsigned connect_timeout_ms;
     unsigned user_timeout_ms;
