@@ -135,8 +135,8 @@ static const char *plan_fault(const struct cluster *c, const struct resource_rec
         MUST(r->plan == PLAN_NONE || (r->plan & PLAN_STOP) != 0);
         break;
     case RESOURCE_ONLINE_PENDING:
-        /* The plan may also be to stop: a dependent that runs over another provider can delay
-         * that. */
+        /* The plan may also be to stop: a dependent that runs thanks to another provider can delay
+         * the stop. */
         MUST(r->plan != PLAN_NONE);
         break;
     case RESOURCE_OFFLINE_PENDING:
@@ -336,8 +336,8 @@ static const char *plans_fault(const struct cluster *c, const struct group_recor
     for (unsigned i = 0; i < group->preferred_count; i++)
         MUST(group_set_has(&find_node(c, group->preferred[i])->preferring, g) ==
              (group->auto_failback == 1));
-    /* `drained_from` stays only while that node can take the group back or is paused, or while the
-     * group has something under way. */
+    /* `drained_from` stays set only in three cases: that node can take the group back, that node is
+     * paused, or the group has something under way. */
     MUST(from == NULL || from->node.paused || node_can_host(from) || !group_rests(g));
     return NULL;
 }
@@ -438,8 +438,8 @@ void cluster_check(const struct cluster *c)
 {
     const char *fault = cluster_fault(c);
 
-    /* cluster_fault() does not check these, since it also checks the state of a snapshot: there
-     * accounts and agendas have only just been computed. */
+    /* cluster_fault() does not check accounts and agendas: it is also used for a state read from a
+     * snapshot, whose accounts and agendas have only just been computed. */
     if (fault == NULL)
         fault = account_fault(c);
     if (fault == NULL)

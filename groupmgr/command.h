@@ -137,13 +137,14 @@ struct level_range {
     uint32_t min, max;
 };
 
-/* One command. What all kinds have comes first; the rest is in the member of the union that names
- * its kinds. No other member of the union may be read: functions for several kinds ask for `kind`
- * first, or take what they need instead of the command. Members without a value are zero. All
- * pointers are borrowed for the duration of cluster_apply() or command_write().
+/* One command. The fields common to all kinds come first. The other fields are in the union, where
+ * a comment on each member names the kinds that use it. Read only the member for the command's
+ * kind: a function that serves several kinds checks `kind` first, or takes the values that it needs
+ * as arguments. Members without a value are zero. All pointers are borrowed for the duration of
+ * cluster_apply() or command_write().
  *
- * `incarnation` is the incarnation of the node that the command is about, `renewed_seq` the last
- * renewal in that incarnation which the proposer saw. */
+ * `incarnation` is the incarnation of the node that the command is about, and `renewed_seq` is the
+ * last renewal that the proposer saw in that incarnation. */
 struct command {
     enum command_kind kind;
     bool again; /* The client may repeat the call for CALL_MS_MAX with later `until_ms`. */
@@ -151,8 +152,8 @@ struct command {
      * own, which does no harm if it is applied twice. */
     uint64_t client;
     uint64_t seq;
-    /* Last stamp at which a client's call may be applied: CALL_MS_MAX after a stamp that was
-     * reached before the call was sent. 0: no limit (before CALL_UNTIL_LEVEL). */
+    /* Last stamp at which a client's call may be applied. It is CALL_MS_MAX later than a stamp that
+     * the cluster had reached before the call was sent. 0: no limit (before CALL_UNTIL_LEVEL). */
     uint64_t until_ms;
     const char *name; /* Of the group, resource, node or device that a client names; of the
                        * cluster; NODE_UP, NODE_JOIN: of the node. */
@@ -205,9 +206,9 @@ struct command {
             uint32_t level; /* The new functional level. */
         } cluster;
         struct {                 /* CLUSTER_RECOVER. */
-            uint32_t node;       /* The cluster goes on with it. */
+            uint32_t node;       /* The node with which the cluster goes on. */
             uint32_t highest_id; /* In the raft configuration that was given up. */
-            uint32_t epoch;      /* The one that begins. */
+            uint32_t epoch;      /* The epoch that begins. */
             const char *disk;
         } recover;
 
@@ -223,11 +224,11 @@ struct command {
             uint32_t flags; /* enum node_up_flags. */
             struct level_range levels;
             const char *address;
-            const char *client_address; /* From LIFE_FACTS_LEVEL on; NULL, "": none. */
+            const char *client_address; /* Since LIFE_FACTS_LEVEL; NULL, "": none. */
             const char *disk;
-            struct life_facts life; /* From LIFE_FACTS_LEVEL on. */
+            struct life_facts life; /* Since LIFE_FACTS_LEVEL. */
             enum cause lapse;       /* Why the node lost its last lease, a CAUSE_LAPSE_*; else 0. */
-            uint32_t lapse_ms;      /* How long that lasted. */
+            uint32_t lapse_ms;      /* How long the cause `lapse` lasted. */
         } node_up;
         struct { /* NODE_LIFE. */
             uint32_t node;
@@ -270,7 +271,7 @@ struct command {
         } fence_level;
         struct {             /* FENCE_NODE. */
             uint32_t action; /* enum fence_action. */
-            uint32_t node;   /* Unless a client names it. */
+            uint32_t node;   /* Node id; unused if a client gives `name`. */
             uint64_t incarnation;
             uint64_t renewed_seq;
         } fence_node;
@@ -278,12 +279,12 @@ struct command {
             uint32_t node;
             uint64_t incarnation;
             uint32_t level;
-            uint32_t by; /* The node that makes it. */
+            uint32_t by; /* The node that makes the attempt. */
         } fence_attempt;
         struct { /* FENCE_RESULT. */
             uint32_t node;
             uint64_t incarnation;
-            uint64_t attempt; /* The one that has ended. */
+            uint64_t attempt; /* The attempt that has ended. */
             uint32_t result;  /* enum fence_result. */
             const char *text;
         } fence_result;
@@ -297,8 +298,8 @@ void command_write(const struct command *cmd, struct sink *s);
 uint32_t command_read(const struct value *v, struct arena *a, struct command *ret);
 /* True if the command sets something: `cmd->settings` may be read. */
 bool command_has_settings(const struct command *cmd);
-/* Estimate the time that applying `cmd`, which is `len` bytes long, takes: as the length of an
- * ordinary command that takes as long. */
+/* Estimate how long it takes to apply `cmd`, which is `len` bytes long. The result is the length in
+ * bytes of an ordinary command that takes equally long. */
 size_t command_work(const struct command *cmd, size_t len);
 
 #endif

@@ -4,7 +4,7 @@
 
 #include "groupmgr/objects.h"
 
-/* One change of one object. Also the event that is kept and shown. */
+/* One change of one object. Events are also kept and shown in this form. */
 struct event {
     uint64_t index; /* Index of the command that caused the event. */
     uint64_t stamp_ms;
@@ -15,7 +15,7 @@ struct event {
     uint32_t node;     /* Owner (of a group or resource), or the node itself. */
     uint32_t from, to; /* States of that kind of object; equal for other changes. */
     enum cause cause;
-    uint32_t about;     /* The node that `cause` speaks of; 0: of none, or not known. */
+    uint32_t about;     /* The node that `cause` speaks of; 0: no node, or not known. */
     uint64_t operation; /* Id of the group's operation that runs, waits or just ended; else 0. */
     uint32_t code;      /* Error code of what failed or was cancelled; else 0. */
     char *text;         /* Details, such as a handler's words; may be NULL. */

@@ -28,7 +28,7 @@ struct fence_item {
     char plug[NAME_BYTES_MAX + 1];
 };
 /* Get the devices of the fence level `level` of `n`, *ret_count of them. The node is off only if
- * each of them says so. False if `n` has no such level. */
+ * each of these devices reports that it is off. False if `n` has no such level. */
 bool fence_level_items(const struct node *n, unsigned level,
                        struct fence_item ret[FENCE_ITEMS_MAX], unsigned *ret_count);
 /* Get the lowest level of `n` above `after`; 0: none. */

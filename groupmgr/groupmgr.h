@@ -8,9 +8,9 @@
  * Raft, sockets or processes.
  *
  * The state machine gives no orders: what must be done can be read from the state
- * (level-triggered). A resource that is OnlinePending with operation 17 on node 2 is to be
- * started there, however often the state is read (see "Duties of the owner" in objects.h). So a
- * restart that applies the log again does no harm.
+ * (level-triggered). A resource that is OnlinePending with operation 17 on node 2 must be started
+ * on node 2, and reading the state again does not change this duty (see "Duties of the owner" in
+ * objects.h). So a restart that applies the log again does no harm.
  *
  * One thread. Every pointer handed out is borrowed and valid until the next cluster_apply()
  * unless said otherwise. If memory runs out, the process aborts (base/memory.h): the replica
@@ -39,26 +39,26 @@ bool common_property_value(enum object_kind object, const void *of, const char *
  * one of their type. */
 bool property_is_common(const char *name);
 
-/* Get the state of `r` for clients. It is `state`, but a resource that waits for its turn (its
- * dependents stop first, its providers start first) reads pending. So a caller that polls after
- * ERROR_IO_PENDING never takes the old state for the end. */
+/* Get the state of `r` for clients. The result is `r->state`, except that a resource that waits for
+ * its turn (its dependents stop first, its providers start first) is shown as pending. So a caller
+ * that polls after ERROR_IO_PENDING never mistakes the old state for the final one. */
 enum resource_state resource_visible_state(const struct resource *r);
-/* Return whether the node of `r` is down and may still be ending `r` (TerminateBudget). Then `r`
- * reads OfflinePending. */
+/* Return whether the node of `r` is down and may still be ending `r` (TerminateBudget). If so, `r`
+ * is shown as OfflinePending. */
 bool resource_may_be_ending(const struct resource *r);
 /* Return whether the start of `r` is decided and only waits for its turn. */
 bool resource_will_start(const struct resource *r);
 
 uint32_t node_status(const struct cluster *c, const struct node *n); /* enum node_status bits. */
 uint32_t group_status(const struct group *g);                        /* enum group_status bits. */
-/* Get how many more times `n` may be lost without a word before it is in quarantine when it comes
- * back. 0: it will be in quarantine when it next comes up. UINT32_MAX: never. */
+/* Get how many more times `n` may be lost without an orderly stop before it is put in quarantine on
+ * its return. 0: it will be in quarantine when it next comes up. UINT32_MAX: never. */
 uint32_t node_departures_left(const struct cluster *c, const struct node *n);
 /* Return whether the owner of `g` is down and `g` waits for it to come back (ResiliencyPeriod).
  * False also if `g` waits only because groups are placed a few at a time (rescue.c). */
 bool group_awaits_owner(const struct cluster *c, const struct group *g);
-/* Return whether `g` still runs but has used up its failovers: a failure before *ret_until_ms that
- * restarts do not mend leaves `g` Failed. */
+/* Return whether `g` still runs but has used up its failovers: if `g` fails before *ret_until_ms
+ * and restarts do not help, `g` stays Failed. */
 bool group_failovers_used_up(const struct cluster *c, const struct group *g,
                              uint64_t *ret_until_ms);
 uint32_t resource_status(const struct resource *r);
@@ -80,8 +80,8 @@ void resource_expression_text(const struct resource *r, struct bytes *text);
 
 struct reply {
     /* 0, ERROR_IO_PENDING, ERROR_CLUSTER_GROUP_QUEUED (accepted, and waits),
-     * ERROR_RESOURCE_PROPERTIES_STORED (done, and in force from the next online
-     * on), or why it was refused: then nothing changed. */
+     * ERROR_RESOURCE_PROPERTIES_STORED (done; takes effect when the resource next comes online), or
+     * the reason for a refusal. A refused command has changed nothing. */
     uint32_t code;
     uint64_t index;   /* Index of the command: the id of the operation that it began. */
     char detail[256]; /* What is wrong, e.g. the locked resource; "" if `code` says all. */
@@ -93,8 +93,8 @@ struct cluster *cluster_new(void);
 void cluster_free(struct cluster *c); /* NULL is fine. */
 
 /* Apply one command stamped `stamp_ms`. (A stamp that is slightly earlier than the last one counts
- * as the last one: cluster_setback_ms().) Advances the index by one, and runs all timers that are
- * due before the command. Always succeeds: a refusal is a reply.
+ * as the last one: cluster_setback_ms().) Advances the index by one, and runs all due timers before
+ * it applies the command. Always succeeds: a refusal is a reply.
  *
  * Exactly once: a command whose (client, seq) was applied before changes nothing and gets the same
  * reply again. A client has one call under way at a time; a lower seq than its last is
@@ -115,12 +115,14 @@ uint64_t cluster_next_deadline(const struct cluster *c);
 
 uint64_t cluster_index(const struct cluster *c); /* Commands applied. */
 uint64_t cluster_now_ms(const struct cluster *c); /* Last stamp. */
-/* Get how far a stamp must be behind the last one to set the time back; UINT64_MAX: none does. */
+/* Get how far a stamp must be behind the last one to set the time back. UINT64_MAX: no stamp sets
+ * the time back. */
 uint64_t cluster_setback_ms(const struct cluster *c);
-/* Get the time in which command.until_ms is given. It never goes back. */
+/* Get the present time on the clock that command.until_ms refers to. This clock never goes back. */
 uint64_t cluster_call_ms(const struct cluster *c);
 const char *cluster_name(const struct cluster *c); /* "" before COMMAND_CLUSTER_INIT. */
-/* Get the functional level in force; and the highest that all members' builds know. */
+/* cluster_level() gets the functional level in force. cluster_level_possible() gets the highest
+ * level that all members' builds know. */
 uint32_t cluster_level(const struct cluster *c);
 uint32_t cluster_level_possible(const struct cluster *c);
 /* Check a client's command before it is proposed: refuses a command or property of a later
@@ -135,8 +137,8 @@ const struct settings *cluster_settings(const struct cluster *c);
 
 /* Look-ups; NULL if there is none. Names compare without case (ASCII). */
 const struct node *cluster_node(const struct cluster *c, uint32_t id);
-/* Get the name of node `id`, also if it was evicted, as long as the kept events tell it. NULL: not
- * known. */
+/* Get the name of node `id`, even if the node was evicted, as long as the kept events contain its
+ * name. NULL: not known. */
 const char *cluster_node_name(const struct cluster *c, uint32_t id);
 const struct node *cluster_node_by_name(const struct cluster *c, const char *name);
 const struct group *cluster_group(const struct cluster *c, uint64_t id);
@@ -150,8 +152,8 @@ bool resource_has_what_it_needs(const struct resource *r, const bool there[]);
 const struct node *cluster_next_node(const struct cluster *c, const struct node *after);
 const struct group *cluster_next_group(const struct cluster *c, const struct group *after);
 
-/* Find a fence device by name, without case. Walk all of them in order of creation; start with
- * NULL. */
+/* cluster_fence_device() finds a fence device by name, ignoring case. cluster_next_fence_device()
+ * walks all devices in order of creation; start with NULL. */
 const struct fence_device *cluster_fence_device(const struct cluster *c, const char *name);
 const struct fence_device *cluster_next_fence_device(const struct cluster *c,
                                                      const struct fence_device *after);
@@ -168,22 +170,22 @@ uint64_t lease_patience_ms(uint32_t lease_ms);
 bool node_may_run_elsewhere(const struct cluster *c, const struct node *n,
                             const struct life_facts *next);
 
-/* Get the shortest TerminateBudget that a group of `n`, which is down, still waits for; 0: none
- * waits. The wait ends with a COMMAND_NODE_ENDED that says that this time has passed. */
+/* Get the shortest TerminateBudget that a group of `n` still waits for while `n` is down; 0: no
+ * group waits. The wait ends with a COMMAND_NODE_ENDED that says that this time has passed. */
 uint32_t node_next_ending_ms(const struct cluster *c, const struct node *n);
 /* Return whether other nodes would have to wait for a TerminateBudget before they start what `n`
  * runs or ran. False if there is no other host. */
 bool node_has_budgets(const struct cluster *c, const struct node *n);
 
 /* Return whether node `id` was evicted. *ret_removed (NULL is fine) tells whether the leader has
- * reported that it is no longer in the raft configuration. It never will be again: ids are not
- * given twice. */
+ * reported that the node is no longer in the raft configuration. The id never returns to the
+ * configuration: ids are not reused. */
 bool cluster_departed(const struct cluster *c, uint32_t id, bool *ret_removed);
 /* Return whether the data folder of node `id` was given up. The node comes back with an empty
  * folder and another id, and then `id` counts as evicted. */
 bool cluster_is_vacant(const struct cluster *c, uint32_t id);
-/* Get the evicted nodes that are still to be removed from the raft configuration, by id;
- * start with 0, ends with 0. */
+/* Walk the evicted nodes that must still be removed from the raft configuration, by id. Start with
+ * `after` 0; the result 0 is the end. */
 uint32_t cluster_next_departing(const struct cluster *c, uint32_t after);
 
 /* Return whether this call of the client, or a later one, was applied here. */
@@ -192,12 +194,12 @@ bool cluster_knows_call(const struct cluster *c, uint64_t client, uint64_t seq);
 /* Get the digest of the whole state, which is equal on replicas that applied the same commands.
  * Reads only what has changed since the last call. */
 uint64_t cluster_digest(struct cluster *c);
-/* Have the next cluster_digest() read again one node and a 128th of all groups and resources, each
- * time the next ones. So it also finds a bit that has flipped in an object that no command changes:
- * the digest of this copy then differs from the majority's. */
+/* Make the next cluster_digest() reread one node and 1/128 of all groups and resources. Each call
+ * selects the next objects in turn. Rereading finds a flipped bit even in an object that no command
+ * changes: the digest of this copy then differs from the majority's. */
 void cluster_reread(struct cluster *c);
 /* Return whether cluster_digest() is quick now. Just after a command that changed thousands of
- * objects it takes as long as that command. */
+ * objects, cluster_digest() takes as long as that command did. */
 bool cluster_digest_is_near(const struct cluster *c);
 /* Get the digest without sessions, events, index, clock and lease renewals: refused and repeated
  * commands leave it as it was. */

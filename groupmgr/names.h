@@ -122,7 +122,7 @@ enum cause {
     CAUSE_NODE_STOPPED,       /* The node said that it has stopped. */
     CAUSE_NODE_RESTARTED,     /* A new incarnation came up: the old one is over. */
     CAUSE_NODE_LEAVING,       /* Orderly stop: groups move away first. */
-    CAUSE_PERSISTENT_STATE,   /* Goes to what the administrator wants. */
+    CAUSE_PERSISTENT_STATE,   /* Change to the state that the administrator wants. */
     CAUSE_OPERATION_ENDED,
     CAUSE_LOCKED,
     CAUSE_UNLOCKED,
@@ -179,7 +179,7 @@ enum cause {
     CAUSE_FENCING_CONFIRMED, /* A client says that the node is off. */
     CAUSE_POWERED_ON,        /* The node was switched on again after fencing. */
     CAUSE_POWER_ON_FAILED,   /* The node could not be switched on again. */
-    /* Reasons that a node gives for its lost lease (NODE_UP). Nothing else may stand among them. */
+    /* Reasons that a node gives for its lost lease (NODE_UP). Put no other cause among them. */
     CAUSE_LAPSE_NO_CONNECTION, /* The node reached no other node. */
     CAUSE_LAPSE_NO_LEADER,     /* The node reached others, but no leader. */
     CAUSE_LAPSE_NO_ANSWER,     /* The node reached the leader, which did not renew the lease. */
@@ -198,7 +198,7 @@ enum cause {
     CAUSE_LOG_CAUGHT_UP,
     CAUSE_DISK_LOW,         /* The node's disk has no room for more of the log. */
     CAUSE_DISK_ROOM,        /* The node's disk has room again. */
-    CAUSE_DAEMON_RESTARTED, /* The daemon restarted within its lease: what ran there ran on. */
+    CAUSE_DAEMON_RESTARTED, /* The daemon restarted within its lease: its resources kept running. */
     CAUSE_RENAMED,
     CAUSE_LAPSE_MONITOR_KILLED, /* One more reason for a lost lease: see pulse_on_crash(). */
     CAUSE_COUNT
@@ -212,7 +212,8 @@ const char *cause_name(enum cause c); /* "node-lease-expired"; stable, for progr
 struct phrase {
     char text[768]; /* Room for two names and any text. */
 };
-/* Fill these names into `text`; a name that is NULL becomes general words. Returns ret->text. */
+/* Fill these names into `text`; if a name is NULL, general words stand in for it. Returns
+ * ret->text. */
 const char *phrase_fill(const char *text, const char *node, const char *resource,
                         struct phrase *ret);
 /* Get the cause in words, "n1 was not heard of for a lease". `node` is the node that it names. */
@@ -261,7 +262,7 @@ enum command_kind {
     COMMAND_FENCE_DELETE,
     COMMAND_FENCE_LEVEL,     /* The devices of one level of a node. */
     COMMAND_FENCE_NODE,      /* Fence a node: a client asks for it, or the node is silent. */
-    COMMAND_FENCE_CONFIRM,   /* A client's word that a node is off. */
+    COMMAND_FENCE_CONFIRM,   /* A client confirms that a node is off. */
     COMMAND_FENCE_ATTEMPT,   /* A node begins to work on a fence level. */
     COMMAND_FENCE_RESULT,    /* The outcome of a FENCE_ATTEMPT. */
     COMMAND_NODE_JOIN,       /* A new node asks for an id of its own. */
@@ -270,7 +271,7 @@ enum command_kind {
     COMMAND_CLUSTER_LEVEL,   /* Raise the functional level: see level.c. */
     COMMAND_CLUSTER_RECOVER, /* The cluster goes on with one node, in a new epoch: see recover.c. */
     COMMAND_NODE_LIFE,    /* Facts about an incarnation, told after it began: see former_life.h. */
-    COMMAND_GROUP_RENAME, /* From RENAME_LEVEL on. */
+    COMMAND_GROUP_RENAME, /* Needs RENAME_LEVEL. */
     COMMAND_RESOURCE_RENAME,
     COMMAND_KIND_END
 };
@@ -278,8 +279,9 @@ const char *command_kind_name(enum command_kind k); /* "group-offline" */
 
 /* ------------------------------------------------------------- placements */
 
-/* Why a node was not taken: the first rule that excludes it or, for a node that was possible,
- * the first point in which the chosen node was better. */
+/* The reason why placement did not choose a node. For an excluded node, it is the first rule that
+ * excludes the node. For a possible node, it is the first point in which the chosen node was
+ * better. */
 enum placement_rule {
     PLACEMENT_CHOSEN,
     /* Excluded. */
@@ -307,7 +309,7 @@ enum placement_rule {
     PLACEMENT_AFFINITY,           /* Fewer groups to be near to. */
     PLACEMENT_MORE_LOADED,        /* More groups (value). */
     PLACEMENT_HIGHER_ID,
-    /* Excluded, too; these stand here since snapshots hold the numbers. */
+    /* Excluded, too. These rules are out of order because snapshots store the numbers. */
     PLACEMENT_OWNER_ENDING, /* The group's owner may still be ending it. */
     PLACEMENT_LOG_BEHIND,   /* The node's log is behind: orders reach it late. */
     /* Possible, but another was better. Compared after PLACEMENT_NOT_TARGET and before all other
@@ -316,7 +318,7 @@ enum placement_rule {
     PLACEMENT_RULE_COUNT
 };
 const char *placement_rule_name(enum placement_rule r); /* "anti-affinity" */
-/* Get the rule in words, "is paused"; `owner` is that of the group. */
+/* Get the rule in words, such as "is paused". `owner` is the name of the group's owner. */
 const char *placement_rule_text(enum placement_rule r, const char *owner, struct phrase *ret);
 
 #endif

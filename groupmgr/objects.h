@@ -28,7 +28,7 @@ struct candidate {
     uint32_t node;
     enum placement_rule rule;
     uint32_t value; /* Number that the rule counted on this node. */
-    uint32_t best;  /* Number on the chosen node, if this one was possible. */
+    uint32_t best;  /* The same number on the chosen node; set if `node` was possible. */
 };
 
 /* The decision that put a group on its node. */
@@ -83,7 +83,7 @@ struct settings {
 /* Where the fencing of a node stands. */
 enum fencing_state {
     FENCING_NONE,      /* No fencing since the node's incarnation began. */
-    FENCING_UNDER_WAY, /* The leader has the node fenced. The node's lease is not renewed. */
+    FENCING_UNDER_WAY, /* The node is being fenced. Its lease is not renewed. */
     FENCING_CONFIRMED, /* The incarnation runs nothing any more. */
     FENCING_FAILED,
 };
@@ -91,7 +91,7 @@ const char *fencing_state_name(enum fencing_state s); /* "under-way" */
 
 struct fencing {
     enum fencing_state state;
-    bool power_on;    /* Switch the node on again, once it was off. */
+    bool power_on;    /* Switch the node on again after it was switched off. */
     uint32_t by;      /* Node that uses the fence devices, or did last; 0: none yet. */
     uint32_t level;   /* Level that is tried, was tried last, or succeeded; 0: none yet. */
     uint64_t attempt; /* Index of the command that began the present attempt; 0: none. */
@@ -118,7 +118,7 @@ const char *log_state_name(enum log_state s); /* "behind" */
 /* Facts that a node tells when an incarnation (a life) of it begins: see former_life.h. All 0: it
  * told none, as below level 3. */
 struct life_facts {
-    uint32_t lease_ms; /* How long a lease of the node lasts, from the node's request on. */
+    uint32_t lease_ms; /* Length of the node's lease, counted from the node's request. */
     /* Digests that say where the node's daemon runs. */
     uint64_t machine; /* The hardware; 0: nothing identifies it. */
     uint64_t boot;    /* The start of the kernel. */
@@ -206,7 +206,7 @@ struct group {
     uint64_t token;         /* Fencing token: see group_take_token(). */
     bool persistent_online; /* The administrator wants the group online. */
     struct operation operation;
-    struct operation next;  /* While one runs: a queued one that waits for its end. */
+    struct operation next;  /* Queued operation that waits for `operation` to end. */
     enum group_state state; /* By group_state_of(); Pending while an operation runs. */
     uint64_t since_ms;
     struct why why;             /* Reason for its state. */
@@ -232,7 +232,7 @@ struct group {
     uint64_t failback_at_ms; /* Stamp of its failback to a preferred owner; 0: none. */
     /* The owner is down and may still be ending resources of the group for `ending_ms` after its
      * lease (terminate_budget.h); 0: it is not. `ending_resource` is the id of the resource with
-     * that TerminateBudget, `ending_since_ms` the stamp at which the owner was declared down. */
+     * that TerminateBudget. `ending_since_ms` is the stamp at which the owner was declared down. */
     uint32_t ending_ms;
     uint64_t ending_resource, ending_since_ms;
     /* Common properties (docs/properties.md for each). */
@@ -289,7 +289,7 @@ struct resource {
     unsigned refused_count;
     struct property *properties; /* Private ones, in the order set. */
     unsigned property_count;
-    /* Values that the resource runs with while others are set for its next online: in_force.h.
+    /* Old values that the resource still runs with, until its next start uses new ones: in_force.h.
      * An empty text: the property was not set. */
     struct property *in_force;
     unsigned in_force_count;
@@ -306,7 +306,7 @@ struct resource {
     uint32_t deadlock_timeout_ms;
     uint32_t looks_alive_ms;
     uint32_t is_alive_ms;
-    uint32_t terminate_budget_ms; /* Time that the node has beyond its lease to end it. */
+    uint32_t terminate_budget_ms; /* Time beyond the node's lease to end the resource. */
     uint32_t self_fencing;        /* Runs only on a node that can reset itself. */
     unsigned restarts;            /* Restarts in the period that began at `restarts_since_ms`. */
     uint64_t restarts_since_ms;
@@ -323,8 +323,9 @@ struct resource {
  *                   `maintenance`, do not check whether it is alive
  *   Offline, Failed end whatever of it still runs
  *
- * The owner's reports end the pending states. Each has the number `operation` of the start or stop
- * that it is about. A report OFFLINE or FAILED says that nothing of the resource runs any more. */
+ * The owner's reports end the pending states. Each report has the number `operation` of the start
+ * or stop that it is about. A report OFFLINE or FAILED says that nothing of the resource runs any
+ * more. */
 
 const char *operation_kind_name(enum operation_kind k); /* "offline"; OPERATION_NONE: "none". */
 

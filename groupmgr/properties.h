@@ -21,8 +21,8 @@ const struct common_property *common_named(enum object_kind object, const char *
 /* Get the functional level that introduced the property (level.c). */
 uint32_t property_level(enum object_kind object, const char *name);
 
-/* Numbers that a fence device has for the cluster itself; its other parameters are for the
- * agent. */
+/* Get a numeric parameter of fence devices that the cluster itself uses. All other parameters are
+ * for the agent. */
 const struct common_property *fence_property(unsigned position);
 
 /* A property in words for people. No rule and no format depends on it: it may change at any

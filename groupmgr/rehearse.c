@@ -110,8 +110,9 @@ static void play_now(struct play *p)
         p->first = p->end = 0;
 }
 
-/* Get the NODE_ENDED command that falls due first and when; UINT64_MAX if there is none. A
- * rehearsal has no clock: it counts the time since a node went down by the stamps of commands. */
+/* Store in *ret the NODE_ENDED command that is due first. Returns its time, or UINT64_MAX if there
+ * is none. A rehearsal has no clock: it counts the time since a node went down by the stamps of
+ * commands. */
 static uint64_t next_ending(const struct play *p, struct command *ret)
 {
     uint64_t due_ms = UINT64_MAX;
@@ -130,7 +131,8 @@ static uint64_t next_ending(const struct play *p, struct command *ret)
     return due_ms;
 }
 
-/* Get the command that falls due next by itself and when; UINT64_MAX if there is none. */
+/* Store in *ret the next command that becomes due as time passes. Returns its time, or UINT64_MAX
+ * if there is none. */
 static uint64_t next_due(const struct play *p, struct command *ret)
 {
     uint64_t due_ms = cluster_next_deadline(p->cluster), ending_ms = next_ending(p, ret);

@@ -27,7 +27,8 @@ static bool is_concerned(const struct cluster *c, const struct resource_record *
 }
 
 /* Keep resources online that were about to stop, unless they have lost their providers already.
- * Repeat until no other resource loses its providers by that. */
+ * A resource that must stop may leave others without providers, so repeat until no more are
+ * affected. */
 static void keep_online(struct cluster *c, struct group_record *g, enum plan otherwise)
 {
     bool lost;
@@ -54,8 +55,8 @@ static void keep_online(struct cluster *c, struct group_record *g, enum plan oth
     } while (lost);
 }
 
-/* Return whether `r` is to start again on its group's owner. That may have lost the right to own it
- * since `r` stopped. */
+/* Return whether `r` must start again on its group's owner. That node may have been removed from
+ * the possible owners of `r` after `r` stopped. */
 static bool comes_back(const struct cluster *c, const struct resource_record *r)
 {
     return resource_is_wanted(r) && (c->level < ABLE_NODES_LEVEL ||
@@ -123,7 +124,7 @@ static void cancel_running(struct cluster *c, struct group_record *g)
  * true if there was one. */
 static bool cancel_waiting(struct cluster *c, struct group_record *g)
 {
-    enum { PREEMPTED_TOO_LEVEL = 3 }; /* Before, a preempted group was queued again at once. */
+    enum { PREEMPTED_TOO_LEVEL = 3 }; /* Below it, a preempted group is requeued at once. */
     struct operation *next = &g->group.next;
 
     if (next->kind != OPERATION_NONE) {

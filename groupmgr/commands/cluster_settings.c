@@ -11,8 +11,8 @@
 #include "groupmgr/state/record.h"
 #include "groupmgr/state/refuse.h"
 
-/* Give the cluster the new name that all nodes' files have: the leader asks for it, and nodes
- * speak only to nodes whose files have the same name. */
+/* Give the cluster the new name from the leader's configuration file. The files of all nodes have
+ * that name, because a node speaks only to nodes whose files have the same cluster name. */
 static uint32_t cluster_rename(struct cluster *c, const char *name, struct reply *reply)
 {
     struct event e = {.object = OBJECT_CLUSTER, .cause = CAUSE_CONFIGURED};

@@ -11,8 +11,8 @@
 #include "groupmgr/state/transition.h"
 
 /* ------------------------------------------------------------------ walks
- * Each walk begins by counting c->visit up. It has visited a record whose `visit` equals that
- * number. */
+ * Each walk begins by incrementing c->visit. The walk has visited a record if the record's `visit`
+ * equals c->visit. */
 
 static bool reaches(struct cluster *c, struct resource_record *r,
                     const struct resource_record *provider)
@@ -120,7 +120,7 @@ static uint32_t providers_check(const struct resource_record *r, const struct sh
     return 0;
 }
 
-/* Refuse circles, and chains and expression texts that are too long. */
+/* Refuse circles, chains that are too long, and expression texts that are too long. */
 static uint32_t graph_check(struct cluster *c, struct resource_record *r, const struct shape *shape,
                             struct reply *reply)
 {

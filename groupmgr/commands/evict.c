@@ -28,8 +28,8 @@
 
 /* ----------------------------------------------------------------- checks */
 
-/* Find a node that is up and may own `g` instead of `n`: of those that can host, the one with
- * the fewest groups, else a paused one. */
+/* Find a node that is up and may own `g` instead of `n`. Among the nodes that can host groups, take
+ * the one with the fewest groups. If none can host, take a paused node. */
 static struct node_record *heir_of(const struct cluster *c, const struct group_record *g,
                                    const struct node_record *n)
 {
@@ -68,8 +68,8 @@ static uint32_t group_check(const struct cluster *c, const struct group_record *
     return 0;
 }
 
-/* Refuse if a group of `n` is in the way. Goes by priority, an order that is the same on every
- * replica, since the reply names the first. */
+/* Refuse if a group of `n` is in the way. The reply names the first such group, so check the groups
+ * by priority: that order is the same on every replica. */
 static uint32_t groups_check(const struct cluster *c, const struct node_record *n, bool force,
                              struct reply *reply)
 {
@@ -123,8 +123,8 @@ static void groups_inherit(struct cluster *c, struct node_record *n, struct node
         group_lose_lives(c, g, cause);
         if (last == NULL)
             group_rescue(c, g, cause);
-        /* If no node can host the group, for want of room or by affinity, it still needs an
-         * owner. */
+        /* The group needs an owner even if lack of room or an affinity rule keeps all nodes from
+         * hosting it. */
         if (g->owner == n)
             group_give(c, g, last != NULL ? last : heir_of(c, g, n), cause);
     }
@@ -192,8 +192,8 @@ static void group_forget(struct cluster *c, struct group_record *g, uint32_t id)
     }
 }
 
-/* Remove the node from all groups and resources, since any of them may name it. Nodes are
- * evicted seldom enough for that. */
+/* Remove the node from all groups and resources, since any of them may name it. The cost does not
+ * matter: nodes are seldom evicted. */
 static void node_forget(struct cluster *c, uint32_t id)
 {
     struct group_record *g;
@@ -251,7 +251,7 @@ uint32_t apply_node_evict(struct cluster *c, const struct command *cmd, struct r
     if ((cmd->evict.flags & NODE_EVICT_REPLACE) != 0)
         return node_vacate(c, n, reply);
     /* If the node is up, evict_check() has found that its groups do not run. So they need not wait
-     * for fencing, even if an earlier one failed. */
+     * for fencing, even if an earlier fencing failed. */
     if (node_is_up(n))
         fencing_forget(n);
     node_retire(c, n, CAUSE_EVICTED);

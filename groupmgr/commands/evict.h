@@ -6,10 +6,10 @@
 
 /* Mark `n`, which is about to be removed, as down: nothing is placed on it from now on. */
 void node_retire(struct cluster *c, struct node_record *n, enum cause cause);
-/* Remove `n` from the members and free it. Call node_retire() before; none of its groups may still
- * wait for fencing. The groups go to `last`, which is down. If `last` is NULL, they go to other
- * nodes, as after the death of `n`; a group that no node can host goes to a node that may at least
- * own it. */
+/* Remove `n` from the members and free it. Call node_retire() first. No group of `n` may still be
+ * waiting for fencing. The groups go to `last`, which is down. If `last` is NULL, they go to other
+ * nodes, as after the death of `n`; if no node can host a group, the group goes to a node that is
+ * at least a possible owner. */
 void node_depart(struct cluster *c, struct node_record *n, struct node_record *last,
                  enum cause cause);
 /* Call this after members were removed: it ends any quarantine or wait of a cold start that is no

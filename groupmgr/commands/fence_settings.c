@@ -21,7 +21,7 @@ static void config_note(struct cluster *c, const char *name)
     event_record(c, &e);
 }
 
-/* Get the value as text, also if the client's parser made a number of it. */
+/* Get the value as text, even if the client's parser turned it into a number. */
 static const char *value_text(const struct property *p, char number[16])
 {
     if (p->type == PROPERTY_SZ)

@@ -21,8 +21,8 @@ bool life_succeeds(const struct life_facts *next, const struct life_facts *forme
 {
     if (next->boot == 0) /* The node tells nothing: its build knows no level 3. */
         return true;
-    /* One kernel runs both lives. If both have the same data folder, its locks prove that the
-     * former life has ended, whatever containers they run in. */
+    /* One kernel runs both lives. If both have the same data folder, the folder's locks prove that
+     * the former life has ended, even if the lives run in different containers. */
     if (next->boot == former->boot)
         return next->folder == former->folder;
     /* A restart of the same hardware has ended the former life. */

@@ -1,5 +1,5 @@
-/* Maintenance of a resource: an operator works on what it runs, and its failures are noted, but
- * not acted upon. */
+/* Maintenance of a resource: an operator works on the service that the resource runs. Failures of
+ * the resource are noted, but not acted upon. */
 #include "groupmgr/commands/handlers.h"
 #include "groupmgr/rules/failure.h"
 #include "groupmgr/state/predicates.h"

@@ -1,9 +1,8 @@
 /* Adds nodes, and remembers those that were evicted.
  *
- * The replicated state says what the raft configuration is to be: a node that is a member
- * belongs into it, a departed one does not. The leader of the moment changes the configuration
- * accordingly, one change at a time (node/members.c); so no request is ever refused because
- * another one is under way. */
+ * The replicated state says what the raft configuration must be: it contains each member, and no
+ * departed node. The current leader changes the configuration accordingly, one change at a time
+ * (node/members.c); so no request is ever refused because another one is under way. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -85,7 +84,7 @@ static struct node_record *member_new(struct cluster *c, uint32_t id, const char
 }
 
 /* Add the new node as down until it says that it is up. Its incarnation is the index of this
- * command, as if the node had been up before: no node may have 0 (check.c). */
+ * command, as if the node had been up before: no node may have incarnation 0 (check.c). */
 uint32_t apply_node_join(struct cluster *c, const struct command *cmd, struct reply *reply)
 {
     struct node_record *n = NULL;

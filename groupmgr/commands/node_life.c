@@ -159,8 +159,8 @@ uint32_t apply_node_down(struct cluster *c, const struct command *cmd, struct re
         return code;
     if (cause != CAUSE_NODE_LEASE_EXPIRED && cause != CAUSE_NODE_STOPPED)
         return refuse(reply, ERROR_INVALID_PARAMETER, "cause %u", (unsigned)cause);
-    /* The log has a renewal that the proposer had not seen, so the lease has not run out. That does
-     * not matter if the node itself says that it has stopped. */
+    /* The log has a renewal that the proposer had not seen, so the lease has not run out. Such a
+     * renewal does not matter if the node itself says that it has stopped. */
     if (cause == CAUSE_NODE_LEASE_EXPIRED && n->node.renewed_seq > cmd->node_down.renewed_seq)
         return refuse(reply, ERROR_INVALID_STATE, "%s has renewed its lease", n->node.name);
     if (cause == CAUSE_NODE_LEASE_EXPIRED)

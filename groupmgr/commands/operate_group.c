@@ -168,7 +168,7 @@ uint32_t apply_group_offline(struct cluster *c, const struct command *cmd, struc
     g->group.operation.was_persistent_online = was_online;
     operation_instruct(c, g, cmd);
     plan_stop_all(c, g, CAUSE_REQUESTED_OFFLINE);
-    /* Clear old failures: a caller that polls the group's state would take them for failures of
+    /* Clear old failures: a caller that polls the group's state would mistake them for failures of
      * this call. */
     for (unsigned i = 0; i < g->group.resource_count; i++)
         if (g->group.resources[i]->state == RESOURCE_FAILED)
@@ -192,8 +192,8 @@ static uint32_t move_target(struct cluster *c, struct group_record *g, const str
     return code != 0 ? code : target_check(c, g, named, OPERATION_MOVE, ignore, reply, ret);
 }
 
-/* Get the reason for which a move is queued instead of being refused with `code`; CAUSE_NONE: it is
- * refused. */
+/* Get the reason to queue a move instead of refusing it with `code`. Returns CAUSE_NONE if the move
+ * must be refused. */
 static enum cause move_wait(uint32_t code)
 {
     switch (code) {
@@ -292,7 +292,8 @@ uint32_t apply_group_move(struct cluster *c, const struct command *cmd, struct r
     if (code != 0) {
         if ((cmd->operate.flags & GROUP_MOVE_QUEUE_ENABLED) == 0 || move_wait(code) == CAUSE_NONE)
             return code;
-        /* A group can have only one waiting operation, and its start waits already. */
+        /* A group can have only one waiting operation, and this group's start is already
+         * waiting. */
         if (g->group.operation.queued || g->group.next.kind != OPERATION_NONE)
             return refuse(reply, ERROR_CLUSTER_GROUP_MOVING, "%s waits already", g->group.name);
         return move_queue(c, g, cmd, cmd->operate.target != NULL ? &d : NULL, move_wait(code));

@@ -75,7 +75,7 @@ static void begin(struct cluster *c, struct resource_record *r, enum operation_k
 
 static void plan_online(struct cluster *c, struct resource_record *r, bool persist)
 {
-    /* A provider that is started for a dependent is wanted online as much as the dependent.
+    /* Mark a provider that is started for a dependent as wanted online, like the dependent.
      * Otherwise the next failover would start neither. */
     if (persist)
         wanted_set(c, r, r->resource.group->persistent_online ? -1 : 1);
@@ -89,8 +89,8 @@ static void plan_online(struct cluster *c, struct resource_record *r, bool persi
     digest_touch(c, &r->tracked);
 }
 
-/* Choose the node to start on: the owner, unless nothing of the group runs there and placement
- * is asked to choose. */
+/* Choose the node to start on. Placement chooses if the call asks for that and nothing of the group
+ * runs. Otherwise take the owner. */
 static uint32_t online_host(struct cluster *c, struct group_record *g, const struct command *cmd,
                             struct reply *reply, struct decision *ret)
 {
@@ -125,7 +125,7 @@ uint32_t apply_resource_online(struct cluster *c, const struct command *cmd, str
 
     begin(c, r, OPERATION_ONLINE, CAUSE_REQUESTED_ONLINE, cmd);
     /* If another node was chosen, nothing of the group runs: change the owner at once, and start
-     * there all that is wanted. */
+     * all wanted resources on the new owner. */
     if (d.host != g->owner) {
         placement_plan(c, g, &d);
         group_give(c, g, d.host, CAUSE_REQUESTED_ONLINE);

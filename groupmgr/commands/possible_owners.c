@@ -16,8 +16,8 @@ static int id_compare(const void *a, const void *b)
     return left < right ? -1 : left > right;
 }
 
-/* Give `r` the list `ids` of possible owners, which this sorts and takes. If it is empty, no node
- * may own `r`. */
+/* Set the possible owners of `r` to `ids`. Sorts `ids` and takes over its memory. If the list is
+ * empty, no node may own `r`. */
 static void owners_take(struct resource *r, uint32_t *ids, unsigned count)
 {
     qsort(ids, count, sizeof *ids, id_compare);

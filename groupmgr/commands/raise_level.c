@@ -13,7 +13,8 @@
 #include "groupmgr/state/session.h"
 #include "groupmgr/state/transition.h"
 
-/* Refuse a level, with the names of the nodes that do not know it, as many as the detail holds. */
+/* Refuse a level. Name the nodes that do not know the level, as many as fit into the reply's
+ * detail. */
 static uint32_t refuse_for_nodes(const struct cluster *c, uint32_t level, struct reply *reply)
 {
     char names[128] = "";
@@ -37,9 +38,9 @@ static uint32_t refuse_for_nodes(const struct cluster *c, uint32_t level, struct
                   level, names);
 }
 
-/* Put a higher level in force. Properties that are common ones from this level on may be stored as
- * private ones of resources. Convert them: a snapshot with such private properties would not be
- * accepted. */
+/* Put a higher level in force. This level may introduce common properties that resources have so
+ * far stored as private properties. Convert these properties: a snapshot with such private
+ * properties would not be accepted. */
 void level_enter(struct cluster *c, uint32_t level)
 {
     struct group_record *g;

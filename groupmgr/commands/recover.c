@@ -4,18 +4,19 @@
  * (node/recovery.h), so no other node could agree or object. All other members are *vacant* from
  * then on (replace.c): their data is of the former epoch, and they come back with empty folders,
  * under their names. So their settings stay, and so do groups that only they may own. The remaining
- * node owns all other groups. Its own incarnation is over, too: its lease ran out long ago. So
- * nothing runs anywhere, and when the node comes up, what the administrator wants online starts, as
- * after any start of a whole cluster.
+ * node owns all other groups. The remaining node's incarnation is over, too: its lease ran out long
+ * ago. So nothing runs anywhere, and when the node comes up, it starts what the administrator wants
+ * online, as after any start of a whole cluster.
  *
  * Below REPLACE_LEVEL the others are evicted, and the remaining node owns even groups that it
  * may not run, since each group has an owner.
  *
  * No lease is checked here: the node has waited out all leases before it began to lead. The
- * operator has said that the other nodes are gone. That counts as a person's word that they are off
- * (FENCE_CONFIRM), so no group waits for their fencing or for a TerminateBudget there. Nobody has
- * said so of the remaining node: its monitor may still be ending resources with a TerminateBudget.
- * Until that is over, their groups go to no other node (terminate_budget.c).
+ * operator has said that the other nodes are gone. That counts as confirmation that they are off
+ * (FENCE_CONFIRM), so no group waits for their fencing or for a TerminateBudget on them. There is
+ * no such confirmation for the remaining node: its monitor may still be ending resources with a
+ * TerminateBudget. Until the budget is over, the groups of these resources go to no other node
+ * (terminate_budget.c).
  *
  * The command works once for each epoch: if it is repeated, it is refused and changes nothing. */
 #include <stdlib.h>
@@ -74,7 +75,7 @@ static void take_back(const struct cluster *c, struct node_record *self, const c
     self->node.disk = xstrdup(disk);
 }
 
-/* End the life of `n`: it is down, and no fencing of it is waited for. */
+/* End the life of `n`: mark it as down, and do not wait for its fencing. */
 static void life_end(struct cluster *c, struct node_record *n, bool is_off)
 {
     bool paused = n->node.paused;
@@ -89,11 +90,12 @@ static void life_end(struct cluster *c, struct node_record *n, bool is_off)
     digest_touch(c, &n->tracked);
 }
 
-/* End what a group of the remaining node ran: the node's life is over. */
+/* End the running resources of a group on the remaining node, since that node's life is over. */
 static void group_end(struct cluster *c, struct group_record *g, enum cause cause)
 {
+    /* Do this first: after group_lose_lives(), no resource of the group looks as if it runs. */
     if (c->level >= REPLACE_LEVEL && g->group.ending_ms == 0)
-        ending_begin(c, g); /* First, since later nothing of the group seems to run. */
+        ending_begin(c, g);
     group_lose_lives(c, g, cause);
 }
 
@@ -140,9 +142,9 @@ uint32_t apply_cluster_recover(struct cluster *c, const struct command *cmd, str
     if (code != 0)
         return code;
     c->epoch = cmd->recover.epoch;
+    /* Never reuse an id that raft's configuration had. */
     if (cmd->recover.highest_id > c->node_id_max)
-        c->node_id_max =
-            cmd->recover.highest_id; /* Never give an id again that raft's configuration had. */
+        c->node_id_max = cmd->recover.highest_id;
     recover_tell(c, self);
     self->node.witness = false; /* The remaining node must be able to own groups. */
     take_back(c, self, cmd->recover.disk);

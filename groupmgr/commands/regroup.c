@@ -36,8 +36,8 @@ static int member_compare(const void *a, const void *b)
     return left < right ? -1 : left > right;
 }
 
-/* Gather all resources that `r` is connected with, by id. Not by recursion: a path that goes up
- * and down again can be as long as there are resources. */
+/* Gather all resources that `r` is connected with, sorted by id. Do not use recursion: a path that
+ * goes through both providers and dependents can include every resource of the group. */
 static struct party party_gather(struct cluster *c, struct resource_record *r)
 {
     unsigned most = r->resource.group->resource_count;
@@ -142,8 +142,8 @@ static void member_move(struct cluster *c, struct resource_record *r, struct gro
     r->resource.group = &to->group;
     list_enter(&to->group, &r->resource);
     /* Keep the resource wanted as before: a running one must not lose its recovery because the
-     * new group was never brought online, and a stopped one must not be started because the
-     * group was. */
+     * new group was never brought online, and a stopped one must not be started because the new
+     * group was brought online. */
     r->resource.persistent = wanted == to->group.persistent_online ? -1 : wanted;
     /* If a waiting call for the old group is cancelled, it must not change this resource. */
     r->resource.was_persistent = 0;

@@ -52,7 +52,7 @@ void node_empty(struct cluster *c, struct node_record *n, const char *text)
     n->node.disk = xstrdup("");
     n->node.life = (struct life_facts){0};
     n->node.lapse = (struct lapse){0};
-    /* The node that comes back empty does not inherit the losses of this one. */
+    /* The node that comes back empty starts with no losses counted for quarantine. */
     n->node.departures = 0;
     n->node.departures_since_ms = 0;
     node_note(c, n, CAUSE_EVICTED, text);

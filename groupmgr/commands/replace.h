@@ -12,8 +12,8 @@
  * *Invariant:* no id has two folders. A vacant node cannot come up, since NODE_UP is refused for a
  * folder that the state does not know, and with its new folder the node gets a new id.
  *
- * So no group has to move away, and a node that alone may own a group can be replaced. Clusters
- * below REPLACE_LEVEL have no vacant nodes. */
+ * So no group has to move away, and even the only possible owner of a group can be replaced.
+ * Clusters below REPLACE_LEVEL have no vacant nodes. */
 #ifndef HOLDFAST_GROUPMGR_COMMANDS_REPLACE_H
 #define HOLDFAST_GROUPMGR_COMMANDS_REPLACE_H
 
@@ -21,10 +21,10 @@
 
 /* Make `n`, which is down, a vacant node; an event says `text`. */
 void node_empty(struct cluster *c, struct node_record *n, const char *text);
-/* Make `n` a vacant node if nothing is against it. Returns 0, or refuses. */
+/* Make `n` a vacant node if nothing prevents that. Returns 0, or refuses. */
 uint32_t node_vacate(struct cluster *c, struct node_record *n, struct reply *reply);
-/* Check that a folder may join as the vacant node `n`: returns 0, or refuses. node_replace() then
- * gives the node the id `next`, which is new. */
+/* replace_check() checks that a folder may join as the vacant node `n`; it returns 0, or refuses.
+ * node_replace() then gives the node the id `next`, which is new. */
 uint32_t replace_check(const struct cluster *c, const struct node_record *n,
                        const struct command *cmd, struct reply *reply);
 void node_replace(struct cluster *c, struct node_record *n, uint32_t next);

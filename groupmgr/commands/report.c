@@ -14,7 +14,7 @@
 
 enum { REPORT_TEXT_BYTES_MAX = 1024 }; /* Longer texts of handlers are cut. */
 
-/* Get the handler's text, cut to the limit between two characters; NULL if there is none. */
+/* Get the handler's text, cut to the limit without splitting a character; NULL if there is none. */
 static const char *report_text(const struct report *report, char buf[REPORT_TEXT_BYTES_MAX + 1])
 {
     if (report->text == NULL)
@@ -58,8 +58,8 @@ static void report_lock(struct cluster *c, struct resource_record *r, bool locke
 }
 
 /* Handle a failure inside a resource that itself goes on running (of a guest, say). To recover, the
- * resource must end first, and only the owner can end it. So request a failure from the owner; its
- * report then counts as the failure. */
+ * resource must end first, and only the owner can end it. So ask the owner to end the resource and
+ * report a failure; that report then counts as the failure. */
 static void report_embedded_failure(struct cluster *c, struct resource_record *r)
 {
     enum { NONE, LOG_ONLY, RECOVER };

@@ -1,4 +1,4 @@
-/* Creates, deletes and configures resources, and has them fail on request. */
+/* Creates, deletes and configures resources, and makes them fail on request. */
 #include <stdlib.h>
 
 #include "groupmgr/commands/handlers.h"
