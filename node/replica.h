@@ -5,9 +5,9 @@
  * was applied.
  *
  * Replicas are compared. After every COMMAND_PULSE each node digests its state and tells the
- * leader, which puts the digests into the log. A node whose own digest is not the majority's ends
- * (node/copies.h). Below functional level 3 the leader puts its own digest into the log, and every
- * node that differs from it ends. Loop thread. */
+ * leader, which puts the digests into the log. A node exits if its own digest differs from that of
+ * the majority (node/copies.h). Below functional level 3 the leader puts its own digest into the
+ * log, and every node with a different digest exits. Loop thread. */
 #ifndef HOLDFAST_NODE_REPLICA_H
 #define HOLDFAST_NODE_REPLICA_H
 
@@ -45,7 +45,7 @@ struct replica_listener {
     void (*digested)(uint64_t position, uint64_t digest, void *data);
     /* Write the nodes that get the log now; returns their number. */
     unsigned (*holders)(struct copy_holder ret[NODES_MAX], void *data);
-    /* At `position` the majority had another digest than this copy. Must not return. */
+    /* At `position` this copy's digest differed from that of the majority. Must not return. */
     void (*outvoted)(uint64_t position, const char *message, void *data);
     /* At `position` this copy had the digest of the majority. */
     void (*confirmed)(uint64_t position, void *data);
@@ -57,15 +57,17 @@ struct replica *replica_new(const char *node_name, uint32_t self,
 void replica_free(struct replica *r);
 
 struct cluster *replica_cluster(const struct replica *r);
-/* What log lines call a node: its name. The number stands behind the name of an evicted node, since
- * another node may have that name by now, and alone if the name is not known. */
+/* A node's label in log lines, usually its name. For an evicted node the number follows the name,
+ * since another node may have that name by now. If the name is not known, the label has only the
+ * number. */
 struct node_label {
     char text[NAME_BYTES_MAX + 16];
 };
 struct node_label replica_label(const struct replica *r, uint32_t id);
-/* Note the name that this node's files have for node `id`. It counts as long as the state has none:
- * after a start the state is empty until there is a leader. Of several names the first one counts,
- * and at most 2 x NODES_MAX nodes are noted. */
+/* Note the name that this node's files have for node `id`. The noted name is used as long as the
+ * state has no name for that node: after a start the state is empty until there is a leader. If
+ * several names are noted for one node, the first one is used. At most 2 x NODES_MAX nodes are
+ * noted. */
 void replica_recall_name(struct replica *r, uint32_t id, const char *name);
 /* Get a digest of the first command ever, the same on all nodes; 0: this process has not applied
  * it. */
@@ -82,15 +84,16 @@ void replica_hear_digest(struct replica *r, uint32_t node, uint64_t position, ui
 /* Return whether the copy of `node` differed from the majority's in the last ballot in which it had
  * a vote. */
 bool replica_is_deviant(const struct replica *r, uint32_t node);
-/* Get why the copies cannot be told right from wrong, and what to do; NULL: they can. */
+/* Get a text that says why the right copies cannot be told from the wrong ones, and what to do.
+ * Returns NULL if there is no such problem. */
 const char *replica_split(const struct replica *r);
 
-/* Write the state as bytes; replace the state by such bytes. replica_restore() returns 0 or a
- * code. */
+/* replica_snapshot() writes the state as bytes. replica_restore() replaces the state by such bytes,
+ * and returns 0 or a code. */
 void replica_snapshot(const struct replica *r, struct bytes *out);
 uint32_t replica_restore(struct replica *r, const uint8_t *state, size_t len);
-/* First half of replica_restore(), on any thread: read the bytes as a state and make its digests,
- * which takes seconds if it is large. Returns 0 or a code. */
+/* First half of replica_restore(), on any thread: read the bytes as a state and make its digests.
+ * For a large state this takes seconds. Returns 0 or a code. */
 uint32_t replica_read(const uint8_t *state, size_t len, struct cluster **ret);
 /* Second half of replica_restore(): take `c` over. Returns the former state, which the caller frees
  * on any thread. */

@@ -18,8 +18,8 @@
 enum { TRANSFER_RETRY_MS = 10000, MEASURE_MS = 10000, LOOK_MS = 5000, SMALL_SET_BYTES = 1024 };
 
 /* With less free space than FULL_BYTES the log cannot prepare its next segment. A disk that was
- * full counts as full until it has ROOMY_BYTES, room for one more segment, since segments come and
- * go. */
+ * full counts as full until ROOMY_BYTES are free. That is one segment more than FULL_BYTES, since
+ * segments are created and removed all the time. */
 #define FULL_BYTES (ROOM_SEGMENT_BYTES + ((uint64_t)1 << 20))
 #define ROOMY_BYTES (FULL_BYTES + ROOM_SEGMENT_BYTES)
 
@@ -124,9 +124,9 @@ static bool somebody_can_lead(const struct space *s)
     return false;
 }
 
-/* Hand the lead over if this leader cannot write its log: the others write what it commits. Do not
- * do so while the disk hangs: this node would have to write down the next leader's term before it
- * sends anything more, and would lose its lease. */
+/* Hand the lead over if this leader cannot write its log: the other nodes write what it commits. Do
+ * not hand over while the disk hangs: this node would have to write down the next leader's term
+ * before it sends anything more, and would lose its lease. */
 static void hand_over(struct space *s, uint64_t writing_ms, uint64_t now)
 {
     bool waits = writing_ms >= s->config->timing.pulse_ms;
@@ -182,8 +182,8 @@ static bool is_call(const struct command *cmd)
 
 /* ----------------------------------------------------------------- large states */
 
-/* Calls that make the state larger are refused from this size on. The rest is for calls that are
- * already under way, and for growth that no call asks for. */
+/* Calls that make the state larger are refused once it has reached this size. The remaining room is
+ * for calls that are already under way, and for growth that no call asks for. */
 #define STATE_FULL_BYTES (CONSENSUS_STATE_BYTES_MAX / 8 * 7)
 
 static bool is_creation(enum command_kind kind)
@@ -192,7 +192,8 @@ static bool is_creation(enum command_kind kind)
            kind == COMMAND_FENCE_CREATE;
 }
 
-/* A small call may also replace a text by a shorter one, which helps, so it does not count. */
+/* A small call that sets properties does not count: it may replace a text by a shorter one, and so
+ * make the state smaller. */
 static bool makes_state_larger(const struct command *cmd, size_t len)
 {
     return is_creation(cmd->kind) || (command_has_settings(cmd) &&

@@ -3,14 +3,14 @@
  *
  * A leader goes on leading while its own log waits: the other nodes are a majority, and the leader
  * applies what they have written. But the leader keeps in memory all that it has not written,
- * without a limit, whereas a follower is sent only a limited number of entries. And what is
- * committed is on one node less. So the leader hands over once its log has waited for a lease, if
- * there is a voter whose log does not wait.
+ * without a limit, whereas a follower is sent only a limited number of entries. Also, committed
+ * entries are stored on one node fewer. So the leader hands over once its log has waited for the
+ * length of a lease, if there is a voter whose log does not wait.
  *
- * If so many disks have no room for more of the log that the others are no majority, the leader
- * refuses what clients want to change (ERROR_DISK_FULL), and nothing else. So the last prepared
- * segments are left to pulses, reports and ticks: leases are renewed, reads are answered, and
- * operations end. Once there is room again, changes are accepted again.
+ * If a majority cannot be formed without nodes whose disks have no room for more of the log, the
+ * leader refuses changes from clients (ERROR_DISK_FULL). It refuses nothing else. So the last
+ * prepared segments are left to pulses, reports and ticks: leases are renewed, reads are answered,
+ * and operations end. Once there is room again, changes are accepted again.
  *
  * The leader also refuses calls that would make the state larger than a snapshot may be
  * (ERROR_NOT_ENOUGH_QUOTA): those that set properties or create something. Loop thread. */
@@ -36,8 +36,8 @@ void space_start(struct space *s, struct consensus *consensus, struct exposure *
 void space_close(struct space *s);
 void space_free(struct space *s); /* Once the loop has run. */
 
-/* Return whether changes are refused for lack of room. `text` then says which nodes have none, and
- * what to do. */
+/* Return whether changes are refused for lack of room. If they are, `text` says which nodes have no
+ * room, and what to do. */
 bool space_is_lacking(const struct cluster *c, const struct consensus *consensus, char *text,
                       size_t size);
 /* Return whether this leader refuses the encoded `command` for lack of room, with the answer in

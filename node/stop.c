@@ -1,5 +1,6 @@
 /* Stops this node in good order: it hands over its groups, stops what still runs, passes on the
- * lead, and reports that it has stopped (its *goodbye*). It ends when the others can do without it.
+ * lead, and reports that it has stopped (its *goodbye*). The daemon exits when the other nodes no
+ * longer need it.
  *
  * Each step has a time limit, so a cluster without a majority, a service that does not stop, or a
  * monitor that hangs can delay the stop but never prevent it. Each service may take as long to stop
@@ -9,10 +10,10 @@
  * node is killed. So a node that has said goodbye goes on voting (it *lingers*) as long as
  * something runs on another node and the remaining voters would be too few.
  *
- * *Invariant:* as long as anything runs there is a majority of voters, if all nodes that stop do so
- * in good order. Goodbyes are ordered by the log: a node that has applied its own has applied all
- * earlier ones, and counts only voters that have said none. So of the voters that were up only as
- * many end at once as leave a majority; all later ones linger.
+ * *Invariant:* if every node that stops does so in good order, a majority of the voters stays up as
+ * long as anything runs. Goodbyes are ordered by the log: a node that has applied its own goodbye
+ * has applied all earlier ones. It counts only the voters that have not said goodbye. So a voter
+ * exits at once only if a majority remains without it; all later voters linger.
  *
  * Nodes that are not being stopped are told (peer.majority_ends) and stop what they run in the same
  * way, since the majority is lost in any case. */
@@ -31,14 +32,15 @@ enum {
     STEP_MS = 20,
     KILL_MS_MAX = 30000,      /* Added to the time that a service may take to stop. */
     EXTEND_EVERY_MS = 5000,   /* How often systemd is told that the stop goes on. */
-    MAJORITY_ENDS_LEVEL = 3,  /* Level from which on nodes know peer.majority_ends. */
+    MAJORITY_ENDS_LEVEL = 3,  /* Lowest level at which nodes know peer.majority_ends. */
     LEADERSHIP_MS_MAX = 3000, /* For passing on the lead, and a vote that the others need. */
     GOODBYE_MS_MAX = 2000,
     MAJORITY_MS_MAX = 10000, /* Until the majority that is being lost is gone. */
     TELL_EVERY_MS = 200,
-    DIALLED_MS = 250,       /* By then each node has been dialled: peers.c does it each 100 ms. */
+    DIALLED_MS = 250,       /* Enough to dial every node: peers.c dials every 100 ms. */
     COMING_MS_MAX = 5000,   /* For a node that is being started again to come up. */
-    MONITOR_MS_MAX = 15000, /* Then it is not waited for: it ends all with the lease. */
+    MONITOR_MS_MAX = 15000, /* For the monitor to end. If it is late, it ends all resources with the
+                             * lease. */
 };
 
 enum stop_step {
@@ -56,9 +58,9 @@ struct stop {
     enum stop_step step;
     uint64_t deadline_ms; /* End of this step's time. */
     uint64_t patience_ms; /* Limit of the first two steps while nothing that runs here changes. */
-    uint64_t extended_ms; /* When systemd was last told, */
-    uint64_t told_ms;     /* and the other nodes. */
-    uint64_t lingers_ms;  /* Since when this node lingers. */
+    uint64_t extended_ms; /* When systemd was last told. */
+    uint64_t told_ms;     /* When the other nodes were last told. */
+    uint64_t lingers_ms;  /* When this node began to linger. */
     bool for_majority;    /* See stop_begin_for_majority(). */
     bool leaving_sent, leaving_known;
     uint64_t leaderless_since_ms; /* 0: there is a leader. */
@@ -125,9 +127,8 @@ static bool runs_here(const struct daemon *d, const struct group *g)
     return false;
 }
 
-/* Return whether a group runs here. This is called after each entry while thousands of groups go,
- * so the search begins with the group that it found last time, and does not look again at those
- * before it. */
+/* Return whether a group runs here. This is called after each entry, perhaps while thousands of
+ * groups move away. To save time, the search begins with the group that it found last time. */
 static bool something_to_hand_over(struct stop *s)
 {
     const struct daemon *d = s->daemon;
@@ -143,8 +144,8 @@ static bool something_to_hand_over(struct stop *s)
     return g != NULL;
 }
 
-/* Return whether this node's drain is still going on. What it leaves behind cannot go to another
- * node. */
+/* Return whether this node's drain is still going on. Groups that are still here after the drain
+ * cannot go to another node. */
 static bool is_draining(const struct daemon *d)
 {
     const struct node *n = cluster_node(replica_cluster(d->replica), d->self);
@@ -221,9 +222,9 @@ static void say_goodbye(struct stop *s)
         s->deadline_ms = 0;
         return;
     }
-    /* Have the monitor forget this incarnation first. If this daemon is killed now, the next one
-     * finds none to take over and begins a new one. So the goodbye is true, however late it is
-     * applied. */
+    /* Have the monitor forget this incarnation first. If this daemon is killed now, the next daemon
+     * finds no incarnation to take over, and begins a new one. So the goodbye is true, however late
+     * it is applied. */
     d->released = true;
     if (d->monitor != NULL)
         monitor_set_lease(d->monitor, 0, 0, 0); /* Not enforced: nothing runs here, or will. */
@@ -257,8 +258,9 @@ static void tell_majority_ends(struct daemon *d)
     }
 }
 
-/* Return whether another node is up that is stopping, or will stop when it is told. Nodes with
- * programs from before peer.majority_ends are not told, and what they run is not waited for. */
+/* Return whether another node is up that is stopping, or will stop when it is told. A node whose
+ * program is too old to know peer.majority_ends is not told, and this node does not wait for its
+ * resources. */
 static bool somebody_stops(const struct daemon *d)
 {
     const struct cluster *c = replica_cluster(d->replica);
@@ -269,8 +271,9 @@ static bool somebody_stops(const struct daemon *d)
     return false;
 }
 
-/* Return whether another node is coming up. A node that is Down and can be reached may have been
- * started again, and so may one that was not dialled since this node began to linger. */
+/* Return whether another node is coming up. A node that is Down may have been started again. Assume
+ * this if the node can be reached, or if it has not been dialled since this node began to
+ * linger. */
 static bool somebody_is_coming(const struct daemon *d, uint64_t lingered_ms)
 {
     const struct cluster *c = replica_cluster(d->replica);
@@ -289,7 +292,7 @@ static bool linger_step(struct stop *s)
 
     if (is_alone(s) || d->exit_status == EXIT_UNUSABLE) /* Unusable data must not vote. */
         return true;
-    if (s->for_majority) /* If it ended, the next process would start all services again. */
+    if (s->for_majority) /* If this daemon exited, the next would restart all services. */
         return false;
     if (members_can_spare(d->members) || !somebody_stops(d) ||
         stop_times_of(replica_cluster(d->replica), d->self, true).resources == 0)
@@ -383,8 +386,8 @@ static void on_timer(uv_timer_t *timer)
     stop_advance(timer->data);
 }
 
-/* Advance from the timer and not from the caller, which may be in the middle of applying an entry,
- * or in a callback of raft, which must not be called from inside one. */
+/* Advance from the timer, not directly. The caller may be in the middle of applying an entry, or in
+ * a callback of raft, and raft must not be called from its own callbacks. */
 static void advance_later(struct stop *s)
 {
     if (s->step != STOP_CLOSING && s->step != STOP_ENDING_MONITOR)

@@ -22,9 +22,9 @@ uint32_t stop_timeout_of(const struct type *t, const struct resource *r)
     return type_get_dword(t, &map, name);
 }
 
-/* Get how long a resource may take to stop: its StopTimeout, after which it is killed, and the same
- * again for a StopCommand that cleans up after that. A type without StopTimeout has its
- * PendingTimeout. */
+/* Get how long a resource may take to stop: its StopTimeout, after which it is killed. A
+ * StopCommand doubles the time, since it runs again to clean up after the kill. If the type has no
+ * StopTimeout, use the resource's PendingTimeout. */
 static uint64_t promise_ms(const struct resource *r)
 {
     const struct type *t = type_find(r->type);

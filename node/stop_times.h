@@ -13,12 +13,12 @@ struct stop_times {
     uint64_t sum_ms;     /* The sum of all. UINT64_MAX in either: no limit. */
 };
 
-/* Get how long the resources of node `id` may take to stop; `others`: those of all other nodes that
- * are up. */
+/* Get how long the resources of node `id` may take to stop. If `others` is set, get this for the
+ * resources of all other nodes that are up instead. */
 struct stop_times stop_times_of(const struct cluster *c, uint32_t id, bool others);
 
-/* Get the StopTimeout of a resource of type `t`, which has this property. It may be stored as a
- * number or as text. */
+/* Get the StopTimeout of a resource of type `t`. The type must have this property. The value may be
+ * stored as a number or as text. */
 uint32_t stop_timeout_of(const struct type *t, const struct resource *r);
 
 #endif

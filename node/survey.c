@@ -25,7 +25,7 @@ struct survey_member {
     bool is_server; /* In raft's configuration, with this role: */
     enum consensus_role role;
     bool asked, reached;
-    bool waiting;             /* marks_is_waiting() there: it elects no leader. */
+    bool waiting;             /* marks_is_waiting() on that member: it elects no leader. */
     struct consensus_end end; /* End of its log, if reached. */
     uint32_t leader;          /* The leader that it follows; 0: none. */
 };
@@ -82,7 +82,7 @@ static void answered(uint32_t code, const char *message, const struct value *res
 }
 
 /* Ask all members that are connected. Returns true if every member was asked and no answer is
- * out. */
+ * pending. */
 static bool ask(struct survey *s)
 {
     bool all = true;

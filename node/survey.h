@@ -35,13 +35,14 @@ typedef void (*survey_done)(struct survey *s, uint32_t code, const char *why, vo
 void survey_begin(const struct survey_config *config, survey_done done, void *data);
 void survey_free(struct survey *s);
 
-/* Get why this node must not recover the cluster. Returns 0 if nothing is against it; else a code
- * with *ret_why, borrowed from `s`, and whether an operator may insist. */
+/* Check whether this node may recover the cluster. Returns 0 if it may. Otherwise returns a code:
+ * *ret_why (borrowed from `s`) gives the reason, and *ret_forcible says whether an operator may
+ * force the recovery. */
 uint32_t survey_refusal(struct survey *s, const char **ret_why, bool *ret_forcible);
 /* End of this node's log, for seeing later whether it is still the same. */
 struct consensus_end survey_end(const struct survey *s);
-/* Get the longest lease that a node has in the state at the end of the log. The state as far as it
- * is applied would not do: after a start without a leader it is empty. 0: the state does not
+/* Get the longest lease that a node has in the state at the end of the log. The applied state
+ * cannot be used for this: it is empty after a start without a leader. 0: the state does not
  * say. */
 uint32_t survey_longest_lease_ms(const struct survey *s);
 /* Write the survey as docs/api.md describes it. */

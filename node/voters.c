@@ -9,7 +9,7 @@ struct tally {
     unsigned voters, voters_up;
     unsigned leaving;     /* Voters that are up and about to go. */
     unsigned standbys_up; /* Standbys that may become voters. */
-    unsigned members;     /* Members that are to stay. */
+    unsigned members;     /* Members that are not evicted. */
 };
 
 static bool may_vote_next(const struct voter_member *m)
@@ -74,9 +74,9 @@ static unsigned spread_of(const struct voter_member *m, unsigned count, unsigned
     return sites * 256 + racks;
 }
 
-/* Index of the voter to do without: one that is down before one that is up, then the one that
- * leaves the others spread best, a witness before a node, then the highest id. `count`: none may
- * go. */
+/* Get the index of the voter to demote. Prefer, in this order: a voter that is down, the one
+ * without which the others are spread best, a witness, the highest id. Returns `count` if no voter
+ * may go. */
 static unsigned worst_voter(const struct voter_member *m, unsigned count)
 {
     struct tally t = tally_of(m, count);
@@ -97,8 +97,8 @@ static unsigned worst_voter(const struct voter_member *m, unsigned count)
     return worst;
 }
 
-/* Index of the standby to promote: the one that gives the best spread, a node before a witness,
- * then the lowest id. `count`: there is none. */
+/* Get the index of the standby to promote. Prefer, in this order: the one that gives the best
+ * spread, one that is not a witness, the lowest id. Returns `count` if there is none. */
 static unsigned best_standby(const struct voter_member *m, unsigned count)
 {
     unsigned best = count, best_spread = 0;
@@ -130,9 +130,9 @@ static unsigned dead_voter(const struct voter_member *m, unsigned count, bool on
     return i;
 }
 
-/* Promote a standby to replace a voter that goes. If a dead voter still has its vote it is demoted
- * first: with it among the voters the new one would be needed at once, and its death would cost the
- * others their majority. */
+/* Promote a standby to replace a voter that goes. If a dead voter still has its vote, demote that
+ * voter first. Otherwise the new voter would be needed at once: if it died, the others would lose
+ * their majority. */
 static struct voter_change promote(const struct voter_member *m, unsigned count, unsigned standby,
                                    const char *why)
 {
@@ -144,7 +144,7 @@ static struct voter_change promote(const struct voter_member *m, unsigned count,
     return change_of(VOTER_CHANGE_ASSIGN, m[standby].id, VOTER_VOTER, why);
 }
 
-/* Return whether there is another voter that could lead and is to stay. */
+/* Return whether there is another voter that could lead and is not evicted. */
 static bool leader_has_heir(const struct voter_member *m, unsigned count)
 {
     for (unsigned i = 0; i < count; i++)
@@ -170,8 +170,8 @@ static struct voter_change departure(const struct voter_member *m, unsigned coun
                 continue;
             if (m[i].leader && leader_has_heir(m, count))
                 return change_of(VOTER_CHANGE_TRANSFER, m[i].id, 0, "the leader was evicted");
-            /* With two voters neither may fail. So if there can be three again, no voter goes
-             * before that. */
+            /* With two voters neither may fail. So if standbys can bring the number back to three,
+             * promote them before a voter goes. */
             bool replaced = mode != VOTERS_FIXED && standby < count &&
                             (t.voters % 2 == 1 || (t.voters == 2 && t.standbys_up > 1));
             if (replaced && mode == VOTERS_HEARSAY)
@@ -255,8 +255,9 @@ static struct voter_change balance(const struct voter_member *m, unsigned count)
     if (lost < count && standby < count)
         return change_of(VOTER_CHANGE_ASSIGN, m[lost].id, VOTER_STANDBY,
                          "it is lost, and another one can take its place");
-    /* A new voter that would be needed at once could cost the others their majority by its death.
-     * From one voter to three there is no other way. */
+    /* Do not promote a standby that would be needed for the majority at once: if it died, the
+     * others would lose their majority. The exception is growing from one voter to three, where
+     * there is no other way. */
     bool is_needed = t.voters > 1 && t.voters_up <= (t.voters + 1) / 2;
     if (t.voters < wanted && standby < count && !is_needed)
         return change_of(VOTER_CHANGE_ASSIGN, m[standby].id, VOTER_VOTER,

@@ -1,23 +1,24 @@
 /* Chooses which nodes vote: the next single change of the raft configuration.
  *
  * Pure: takes the members, with their roles and sites and whether they are up, and returns at most
- * one change with its reason. The leader asks again when that change is done (node/members.c), so
- * requests wait in the state, as what is wanted, and not in any node's memory.
+ * one change with its reason. The leader asks again when that change is done (node/members.c). So a
+ * pending request is kept in the cluster's state, as a goal, and not in any node's memory.
  *
  * The first rule that applies decides:
- * 1. An evicted server goes, voters last and only while the others have a majority. Before a voter
- *    that is up goes, a standby is promoted, so that there are never just two voters, of which
- *    neither may fail.
- * 2. A voter that is about to stop in good order or to be switched off, and without which the
- *    others would have no majority, gives its vote to a standby: the standby is promoted first,
- *    then the voter is demoted.
+ * 1. Evicted servers are removed. Voters are removed last, and only while the others have a
+ *    majority. Before a voter that is up goes, a standby is promoted, so that there are never just
+ *    two voters: with two, neither may fail.
+ * 2. If a voter is about to stop in good order or to be switched off, and the others would have no
+ *    majority without it, it gives its vote to a standby. The standby is promoted first, then the
+ *    voter is demoted.
  * 3. A new member is added as a spare, then becomes a standby: it gets the log.
  * 4. The voters are an odd number, at most seven, as many as the members allow. While there are
  *    fewer, standbys that are up are promoted; while there are more, voters are demoted, lost ones
  *    first.
  * 5. A voter that has been down for the grace period is replaced by a standby that is up: the lost
  *    voter is demoted first, before rule 4 promotes a standby.
- * 6. A standby in a site, or rack, without a voter replaces one of several voters in another.
+ * 6. If one site or rack has no voter and another has several, a standby in the first replaces a
+ *    voter in the second.
  *
  * Invariant: after a removal or a demotion, the voters that are up are a majority of those that
  * remain. The leader is never demoted or removed: it hands over first.
@@ -69,7 +70,7 @@ struct voter_change {
 enum voters_mode {
     VOTERS_FIXED,     /* Roles are fixed: rules 1 to 3, and rule 1 promotes only if it must. */
     VOTERS_HEARSAY,   /* For a new leader, which does not know for itself which nodes are up: rules
-                       * 1 to 3. A removal for which rule 1 would first promote a standby waits. */
+                       * 1 to 3. If rule 1 would promote a standby first, the removal waits. */
     VOTERS_AUTOMATIC, /* All rules. */
 };
 

@@ -26,8 +26,9 @@ struct fence_metadata {
 
 void fence_metadata_read(const char *text, struct fence_metadata *ret);
 
-/* Get how long one call for `action` may take, in ms: a moment to start, and the sum of the agent's
- * own waits, where a value in `parameters` replaces the agent's default. At least `least_ms`. */
+/* Get how long one call for `action` may take, in ms: a moment to start, plus the sum of the
+ * agent's own waits. A value in `parameters` replaces the agent's default for that wait. The result
+ * is at least `least_ms`. */
 unsigned fence_call_ms(const struct fence_times *t, const char *action,
                        const struct fence_parameter *parameters, unsigned count, unsigned least_ms);
 

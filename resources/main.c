@@ -136,8 +136,8 @@ static int take_lock(const char *dir)
     return -1;
 }
 
-/* Return whether the last monitor of this folder was killed: one that ends in order removes its pid
- * file, and leaves nothing. */
+/* Return whether the last monitor of this folder was killed: a monitor that exits cleanly removes
+ * its pid file, and leaves nothing running. */
 static bool follows_crash(const char *dir)
 {
     char *path = xasprintf("%s/monitor.pid", dir);
@@ -198,8 +198,8 @@ static int detach(void)
     return ready[1];
 }
 
-/* Return the path of DIR/monitor.log if standard error is that file, as when the daemon starts a
- * monitor; else NULL. */
+/* Return the path of DIR/monitor.log if standard error is that file, otherwise NULL. A monitor that
+ * the daemon starts has that file as standard error. */
 static char *own_log(const char *dir)
 {
     char *path = xasprintf("%s/monitor.log", dir);

@@ -52,8 +52,8 @@ struct monitor_resource {
 
 struct monitor_callbacks {
     /* The link is connected. `resources` is all that the monitor has; it runs no others.
-     * `incarnation` is the one last given by monitor_set_lease(), 0 for a new monitor, which has
-     * none. Every other callback comes after this one. */
+     * `incarnation` is the one last given by monitor_set_lease(), or 0 for a new monitor. Every
+     * other callback comes after this one. */
     void (*ready)(uint64_t incarnation, const struct monitor_resource *resources, unsigned count,
                   void *data);
     /* One resource changed. */
@@ -103,35 +103,36 @@ uint32_t monitor_open(uv_loop_t *loop, const struct monitor_config *config,
 /* Close the link: the monitor and its resources go on. `m` is freed once the loop has run. */
 void monitor_close(struct monitor *m);
 bool monitor_is_ready(const struct monitor *m);
-/* Get for how long this node has had no monitor that works: one has not answered since it was
- * given a lease, or has died and no other one is ready. 0: nothing is overdue. */
+/* Get how long this node has been without a working monitor. Either the monitor has not answered
+ * since it was given a lease, or it has died and no new one is ready. 0: nothing is overdue. */
 uint64_t monitor_silent_ms(const struct monitor *m);
 /* Return whether the monitor knows `self_fencing`, and sets the mark of base/reset_mark.h for it;
  * false: the monitor is older than this daemon. Valid while the link is ready. */
 bool monitor_feeds_watchdog(const struct monitor *m);
 
-/* Get the reason, with the remedy, why this node's services would go on if all processes of
- * Holdfast on it were killed at once. NULL: the services would end, or this is not known. Borrowed
- * until the next ready(). */
+/* Get a text that says why this node's services would keep running if all its Holdfast processes
+ * were killed at once, and how to fix that. NULL: the services would end, or this is not known.
+ * Borrowed until the next ready(). */
 const char *monitor_exposed(const struct monitor *m);
-/* Return whether the monitor was started before an upgrade, and so runs another program than a new
- * one would. The answer is from the time of the last ready(). */
+/* Return whether the monitor was started before an upgrade, and so runs a different program from
+ * the installed one. The answer is from the time of the last ready(). */
 bool monitor_is_old(const struct monitor *m);
-/* Return whether the monitor took the place of one that did not end in order, and had had no lease
- * yet at the last ready(). */
+/* Return whether the monitor replaced one that did not exit cleanly. This is true only if the
+ * monitor had not yet been given a lease at the last ready(). */
 bool monitor_follows_crash(const struct monitor *m);
 
 /* While the link is down, orders are dropped. So after ready(), compare all resources and order
  * again. */
 void monitor_online(struct monitor *m, const struct monitor_order *order);
-/* Take resource `id` offline. `next` is the number of this order, which reports carry from then on.
- * `properties` are the present ones, encoded as in the online order; NULL: those of that order. */
+/* Take resource `id` offline. `next` is the number of this order; later reports carry this number.
+ * `properties` are the current properties, encoded as in the online order. If they are NULL, those
+ * of the online order are used. */
 void monitor_offline(struct monitor *m, uint64_t id, uint64_t next, uint32_t pending_timeout_ms,
                      const struct bytes *properties, const uint8_t *instructions,
                      size_t instructions_len);
-/* Give a resource that starts or runs its present `properties`, encoded as in the online order.
- * They count for a stop that comes without an offline order: after a failure, or at the end of the
- * lease. Does nothing if the monitor is too old for this. */
+/* Send the current `properties` of a resource that is starting or running, encoded as in the online
+ * order. They apply to a stop that comes without an offline order: after a failure, or at the end
+ * of the lease. Does nothing if the monitor is too old for this. */
 void monitor_configure(struct monitor *m, uint64_t id, const struct bytes *properties);
 /* Treat the resource as failed: terminate it, then report FAILED. */
 void monitor_fail(struct monitor *m, uint64_t id, uint64_t operation);
@@ -142,16 +143,16 @@ void monitor_watch(struct monitor *m, uint64_t id, uint64_t operation, bool watc
  * has ended. */
 void monitor_terminate(struct monitor *m, uint64_t id);
 /* Send the resource a control code of its type: the type's header says what `code` and `input`
- * mean. Returns 0, then `done` is called once, later, with the result (but not after
- * monitor_close()); or ERROR_NOT_READY while the link is down. */
+ * mean. Returns ERROR_NOT_READY while the link is down. Otherwise returns 0, and `done` is called
+ * once, later, with the result (but not after monitor_close()). */
 uint32_t monitor_control(struct monitor *m, uint64_t id, uint32_t code, const uint8_t *input,
                          size_t len, void (*done)(uint32_t code, void *data), void *data);
 
-/* Test whether the watchdog resets this node: feed it once more and then stop, whatever runs here.
- * The reset is due within `timeout_ms`. If the node has not been reset after `lasts_ms`, the test
- * is over, and everything goes on as before. Until then no resource is started. `done` is called
- * once, perhaps from inside this call: with 0 when the test has begun, or with an error code and a
- * message. */
+/* Test whether the watchdog resets this node: feed it once more and then stop feeding it, whatever
+ * runs here. The reset is due within `timeout_ms`. If the node has not been reset after `lasts_ms`,
+ * the test is over, and everything goes on as before. No resource is started during the test.
+ * `done` is called once, perhaps from inside this call: with 0 when the test has begun, or with an
+ * error code and a message. */
 struct monitor_trial {
     uint32_t timeout_ms, lasts_ms;
 };

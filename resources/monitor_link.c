@@ -27,8 +27,9 @@ enum {
     RETRY_FAILED_MS = 1000,
     ATTACH_MS = 5000,
     PING_MS = 1000,
-    /* Another daemon may have taken over a connection that ended sooner than this. Then wait before
-     * connecting again, or the two would take it from each other without a pause. */
+    /* If a connection ends sooner than this, another daemon may have taken over the monitor. In
+     * that case wait before connecting again, or the two daemons would take the monitor from each
+     * other without a pause. */
     SETTLED_MS = 1000,
     EXPOSED_BYTES_MAX = 400,
 };
@@ -146,7 +147,7 @@ struct monitor_clocks *monitor_clocks(struct monitor *m)
     return &m->clocks;
 }
 
-/* Any answer is a sign of life, also that of an older monitor, which knows no ping. */
+/* Any answer is a sign of life, even the error from an older monitor that does not know `ping`. */
 static void monitor_on_pong(uint32_t code, const char *message, const struct value *result,
                             void *data)
 {
@@ -287,7 +288,7 @@ static void monitor_on_notification(struct rpc_conn *c, const char *method,
 
 /* Return whether the monitor and everything that it ran are gone. Guardians hold the monitor's
  * lock, too, so it is free only when all of them have ended. If all were killed at once, the kernel
- * may still be ending the services, which dying_mark_holds() tells.
+ * may still be ending the services; dying_mark_holds() checks for that.
  *
  * This function and spawn() open files on the loop, which blocks while a disk hangs. That is
  * harmless: while no monitor answers, this node can start nothing, and a renewal of its lease would
@@ -363,7 +364,7 @@ static int spawn_process(struct monitor *m, int log_fd)
 }
 
 /* Start the monitor. `m->process` forks it into the background, and ends when the monitor serves.
- * So the monitor itself is no child of this process. */
+ * So the monitor itself is not a child of this process. */
 static void spawn(struct monitor *m)
 {
     char *log_path = xasprintf("%s/monitor.log", m->dir), *message;
@@ -394,7 +395,8 @@ static void spawn(struct monitor *m)
     free(log_path);
 }
 
-/* Give up until the machine has rebooted: only that makes the mark of base/reset_mark.h void. */
+/* Give up until the machine has rebooted: only a reboot makes the mark of base/reset_mark.h
+ * invalid. */
 static void strand(struct monitor *m)
 {
     m->state = LINK_IDLE;

@@ -5,7 +5,7 @@
 struct monitor;
 
 /* Send the monitor SIGHUP, so that it opens its log again. Does nothing if no monitor is connected.
- * A monitor from before this function ignores the signal. */
+ * A monitor that is older than this function ignores the signal. */
 void monitor_reopen_log(struct monitor *m);
 
 #endif

@@ -88,7 +88,7 @@ static void orders_send(struct monitor *m)
     }
 }
 
-/* Send the message as an order, or let it wait. Its bytes are taken. */
+/* Send the message as an order, or let it wait. Takes ownership of its bytes. */
 static void message_order(struct monitor *m, const char *method, struct message *message)
 {
     struct orders *o = monitor_orders(m);
@@ -201,7 +201,8 @@ void monitor_terminate(struct monitor *m, uint64_t id)
 }
 
 /* Convert the deadline to CLOCK_BOOTTIME, the only clock that a monitor of the first release knows.
- * The result is exact if that clock runs until then at the same rate as since the last renewal. */
+ * The result is exact if, until the deadline, that clock keeps the rate that it has had since the
+ * last renewal. */
 static uint64_t slewed_deadline(struct monitor_clocks *last, uint64_t deadline_ms)
 {
     struct monitor_clocks now = {.boot_ms = clock_boot_ms(), .slewed_ms = clock_slewed_ms()};

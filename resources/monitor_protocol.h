@@ -25,9 +25,10 @@
  *
  *   from the daemon, notification (several a second, so not answered)
  *   lease      {incarnation, deadline_ms, until_ms, asked_ms}
- *                                             times of clock_boot_ms(). Only `deadline_ms` is
- *                                             `until_ms` on clock_slewed_ms(), the one clock
- *                                             that monitors of the first release know
+ *                                             `until_ms` and `asked_ms` are on clock_boot_ms().
+ *                                             `deadline_ms` is `until_ms` converted to
+ *                                             clock_slewed_ms(), the only clock that monitors of
+ *                                             the first release know
  *
  *   from the monitor, notification
  *   changed    resource: {id, operation, state, locked, code, text, pid, checkpoint,
@@ -38,8 +39,8 @@
  *
  * A monitor may be older than its daemon. So members are only ever added, each side ignores those
  * that it does not know, and `version` changes only when that does not suffice. `revision` rises
- * with each member that a monitor must know to obey an order rightly: a newer daemon does not give
- * the order to an older monitor (monitor_feeds_watchdog()).
+ * with each member that a monitor must know to obey an order correctly. A newer daemon does not
+ * give such an order to an older monitor (monitor_feeds_watchdog()).
  *
  *   1, or none   knows no such member
  *   2            knows self_fencing, but does not set the mark of base/reset_mark.h

@@ -8,17 +8,17 @@
  * The code promises:
  *
  * - A resource is reported offline or failed only when none of its processes runs.
- * - No process that a resource has started outlives the termination of the resource, the monitor or
- *   the lease, however it was forked, and also if a guardian is killed.
+ * - All processes of a resource end when the resource is terminated, the monitor ends, or the lease
+ *   ends. This holds however they were forked, and even if a guardian is killed.
  * - An order names the wanted state, not a change: a repeated or outdated order has no effect.
  *   After each new connection, the monitor reports the state of all resources.
  * - The lock of the monitor's folder is free only when the monitor and all that it ran are gone, or
  *   the kernel is ending them (base/dying_mark.h).
  * - No call of monitor.h blocks. A running resource costs no work between its checks.
  *
- * It does not promise that a task ends which a resource has handed to another service of the
- * machine (a job of cron, a unit of systemd). And if the monitor and its guardians are all killed
- * by SIGKILL at once on a machine that allows no PID namespace, only the main processes are sure to
+ * If a resource hands a task to another service of the machine (a cron job, a systemd unit), the
+ * code does not promise that the task ends. And if the monitor and its guardians are all killed by
+ * SIGKILL at once on a machine that allows no PID namespace, only the main processes are sure to
  * end (the node warns of this).
  *
  * In reading order:

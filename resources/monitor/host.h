@@ -17,7 +17,7 @@ struct host_config {
                          * for a socket. */
     const char *node;
     int lock_fd; /* Holds the lock of DIR/monitor.lock; borrowed. */
-    bool after_crash; /* The last monitor of this folder did not end in order. */
+    bool after_crash; /* The last monitor of this folder did not exit cleanly. */
     /* How to end a resource that does not end with the lease (watchdog.h). */
     enum self_fence self_fence;
     const char *watchdog; /* Borrowed. */

@@ -1,5 +1,5 @@
-/* Shared by host.c (the table, orders, reports, the loop) and lease_expiry.c (what may run,
- * and its end) only. */
+/* Private to host.c (the table, orders, reports, the loop) and lease_expiry.c (decides what may
+ * run, and ends it). */
 #ifndef HOLDFAST_RESOURCES_HOST_PRIVATE_H
 #define HOLDFAST_RESOURCES_HOST_PRIVATE_H
 
@@ -48,8 +48,8 @@ void host_on_late(void *data);
 void host_on_fencing_broken(const char *text, void *data);
 /* Tell self-fencing which resources need it. Call this after one has started or ended. */
 void host_update_fencing(struct host *h);
-/* Like host_update_fencing(), after a change of one resource. Does nothing if self-fencing does
- * not concern that resource, since thousands may change at once. */
+/* Like host_update_fencing(), after a change of one resource. Does nothing if self-fencing does not
+ * concern that resource. This saves time when thousands of resources change at once. */
 void host_update_fencing_for(struct host *h, uint64_t id);
 
 #endif

@@ -20,12 +20,13 @@ enum { SERIES_MS = 60000 };
 
 struct lease {
     uint64_t incarnation;
-    /* Times are on the lease's clock, which is ahead of clock_boot_ms() by `missed_ms`,
-     * except for `noticed_ms`. */
+    /* All times except `noticed_ms` are on the lease's clock, which is ahead of clock_boot_ms() by
+     * `missed_ms`. */
     struct pause_meter meter;
     uint64_t missed_ms;
-    uint64_t noticed_ms, before_ms; /* When the last pause was noticed, on clock_boot_ms(); and
-                                     * `missed_ms` before the series that it belongs to. */
+    uint64_t noticed_ms, before_ms; /* `noticed_ms`: when the last pause was noticed, on
+                                     * clock_boot_ms(). `before_ms`: the value of `missed_ms` before
+                                     * that pause's series began. */
     uint64_t deadline_ms;           /* As set; 0: not enforced. */
     uint64_t length_ms;
     uint64_t end_ms; /* See lease_end_ms(): the more services run, the earlier. */
@@ -41,8 +42,8 @@ struct lease {
 };
 
 /* Get when to look for pauses again, on clock_slewed_ms(); 0: never. A pause shows only in the
- * difference between a look before it and one after it. An unnoticed pause would let a lease go on
- * that has ended for the other nodes. */
+ * difference between a look before it and one after it. After an unnoticed pause, this node could
+ * keep a lease that the other nodes regard as ended. */
 static uint64_t next_look_ms(const struct lease *l)
 {
     if (!l->watched)
@@ -76,7 +77,7 @@ static void lease_share(struct lease *l)
 }
 
 /* Compute the end of the lease from its deadline and the number of running services. Once the lease
- * is over, its end stays. */
+ * is over, its end no longer changes. */
 static void lease_follow(struct lease *l)
 {
     uint64_t allowance_ms = (uint64_t)l->running * ALLOWANCE_US / 1000;
@@ -108,9 +109,9 @@ static void look_for_pause(struct lease *l)
 }
 
 /* Get what to add to a renewal's deadline, to convert it from clock_boot_ms() to the lease's clock.
- * The renewal was asked for at `asked_ms`. If that was before the last pause was noticed, nothing
- * is added for the whole series of that pause. Then the deadline may be too early, which is safe,
- * and the next renewal is exact again. */
+ * The renewal was asked for at `asked_ms`. If that was before the last pause was noticed, leave out
+ * all pauses of the last series. Then the deadline may be too early, which is safe, and the next
+ * renewal is exact again. */
 static uint64_t missed_by(const struct lease *l, uint64_t asked_ms)
 {
     return l->noticed_ms != 0 && asked_ms <= l->noticed_ms ? l->before_ms : l->missed_ms;

@@ -1,8 +1,8 @@
 /* The node's right to run resources, enforced in the monitor that runs them.
  *
- * The daemon sets the deadline, in clock_boot_ms(), each time the lease is renewed. When the
- * deadline passes without a later one, `expired` is called once, and the lease stays over until
- * lease_set() brings a deadline that lies ahead.
+ * The daemon sets the deadline, in clock_boot_ms(), each time the lease is renewed. If the deadline
+ * passes before a later one is set, `expired` is called once. The lease then stays expired until
+ * lease_set() sets a deadline in the future.
  *
  * The end of the lease is noticed by a timer and by lease_check(). The timer uses CLOCK_BOOTTIME,
  * so it fires at once when a suspended machine wakes up. Since that clock may be slewed, the timer
@@ -18,7 +18,7 @@
  * Therefore a lease has a clock of its own, lease_now_ms(): clock_boot_ms() plus the time that
  * clock has missed (base/pause.h). The monitor looks for pauses every LOOK_MS while services run,
  * every LOOK_MS_IDLE while none does, and in each lease_check(). All times relative to the end of a
- * lease are counted on this clock. Invariant, on that clock: end of the lease <= time of the
+ * lease are counted on this clock. Invariant, on the lease's clock: end of the lease <= time of the
  * renewal's request + length of the lease. A renewal may be asked for before a pause and delivered
  * after it, so the daemon also tells when it asked.
  *
@@ -42,10 +42,11 @@ struct lease;
 enum {
     ALLOWANCE_US = 400,  /* Time to end one more service. */
     LOOK_MS = 20,        /* How soon a pause is noticed while services run. */
-    LOOK_MS_IDLE = 1000, /* The same while none runs: a pause can do no harm then. */
+    LOOK_MS_IDLE = 1000, /* How soon it is noticed while no service runs: it is harmless then. */
 };
 
-/* `expired` is called once when the lease ends, `late` as lease_remind() says. */
+/* `expired` is called once when the lease ends. `late` is called at the time set with
+ * lease_remind(). */
 uint32_t lease_open(uv_loop_t *loop, void (*expired)(void *data), void (*late)(void *data),
                     void *data, struct lease **ret);
 void lease_close(struct lease *l); /* Freed once the loop has run. */
@@ -61,8 +62,8 @@ bool lease_check(struct lease *l);
 void lease_set_running(struct lease *l, unsigned running);
 /* Time on the lease's clock. */
 uint64_t lease_now_ms(const struct lease *l);
-/* Get when the monitor begins to end the services, or began if the lease is over, on the lease's
- * clock; 0: the lease is not enforced. */
+/* Get the time, on the lease's clock, at which the monitor begins to end the services. If the lease
+ * is over, this time is in the past. 0: the lease is not enforced. */
 uint64_t lease_end_ms(const struct lease *l);
 /* Get how far the lease's clock is ahead of clock_boot_ms(). */
 uint64_t lease_missed_ms(const struct lease *l);

@@ -94,8 +94,8 @@ void host_update_fencing_for(struct host *h, uint64_t id)
         host_update_fencing(h);
 }
 
-/* Fail the resources that only a reset ends for certain: they must not run without
- * a working watchdog. */
+/* Fail the resources with SelfFencing. Only a reset is sure to end them, so they must not run
+ * without a working watchdog. */
 void host_on_fencing_broken(const char *text, void *data)
 {
     struct host *h = data;

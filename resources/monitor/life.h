@@ -23,8 +23,8 @@ struct life {
     struct arena arena; /* Holds everything above. */
 };
 
-/* Get how long after the end of the lease a resource is killed if it has not stopped within its
- * budget. With SelfFencing this is SELF_FENCING_MARGIN_MS before the node is reset, so that the
+/* Get the time from the end of the lease until the resource is killed, if it does not stop within
+ * its budget. With SelfFencing this is SELF_FENCING_MARGIN_MS before the node is reset, so that the
  * resource can end first. */
 uint64_t life_hard_ms(const struct life *l);
 struct life *life_new(const struct unit_env *env, const struct monitor_order *order);

@@ -57,8 +57,8 @@ static void become_writer(const char *dir, int link, int lock_fd)
     serve(dir, link);
 }
 
-/* Start the writing process. Returns whether it runs. Like that of base/log_writer.h, it is no
- * child of this process. */
+/* Start the writing process. Returns whether it runs. Like the process of base/log_writer.h, the
+ * writer is not a child of this process. */
 static bool start_apart(const char *dir, int link, int lock_fd)
 {
     pid_t child = fork();
@@ -137,8 +137,8 @@ uint32_t mark_writer_put(struct mark_writer *w, bool set)
     w->stuck = w->unanswered > 0;
     if (w->link < 0)
         return put(w->dir, set);
-    /* After a long hang the socket may have been too full for this request. Then the answers were
-     * to earlier ones. */
+    /* After a long hang the socket may have been too full for this request. In that case the
+     * answers belong to earlier requests. */
     return w->stuck || (int)w->asked != wanted ? ERROR_IO_PENDING : w->code;
 }
 

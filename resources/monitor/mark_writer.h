@@ -1,15 +1,16 @@
-/* A process of its own that sets and clears the mark of base/reset_mark.h, so that a disk that
- * hangs does not hold up the monitor. A thread could not do this: the monitor must have only one.
+/* A separate process that sets and clears the mark of base/reset_mark.h, so that a disk that hangs
+ * does not hold up the monitor. A thread could not do this: the monitor must have only one.
  *
  * Invariant: while the monitor's lock is free the mark does not change, and it is set if a resource
- * with SelfFencing may run. It holds because
+ * with SelfFencing may run. The invariant holds because
  *
  * - such a resource is started only after the answer that the mark is set;
  * - requests are carried out one by one in their order, so the last one decides;
- * - the process holds the monitor's lock until it has carried out all of them. If the monitor dies
- *   while clearing hangs, the next monitor has to wait, and then finds no mark;
- * - the process clears a mark again if the monitor died before it got the answer. Setting a mark is
- *   only requested while no resource needs one, so no such resource was started.
+ * - the process holds the monitor's lock until it has carried out all requests. If the monitor dies
+ *   while a request to clear the mark hangs, the next monitor has to wait, and then finds no mark;
+ * - the process clears a mark that it has just set if the monitor died before getting the answer.
+ *   This is safe: the monitor asks to set the mark only while no resource needs it, so no resource
+ *   with SelfFencing was started.
  *
  * One thread. */
 #ifndef HOLDFAST_RESOURCES_MARK_WRITER_H
@@ -22,10 +23,10 @@ enum { MARK_WRITER_WAIT_MS = 100 };
 
 struct mark_writer;
 
-/* Start the process for the mark in `dir` (borrowed). Call this before the present process becomes
- * a subreaper, or it would take the new process for something that a service has left behind. If
- * the process cannot be started, or was killed, the caller of mark_writer_put() waits for the disk
- * itself. */
+/* Start the process for the mark in `dir` (borrowed). Call this before the calling process becomes
+ * a subreaper: a subreaper would mistake the new process for one that a service has left behind. If
+ * the new process cannot be started, or was killed, the caller of mark_writer_put() waits for the
+ * disk itself. */
 struct mark_writer *mark_writer_open(const char *dir, int lock_fd);
 /* Have the mark set or cleared. Returns 0 once that is done. ERROR_IO_PENDING: the disk has not
  * answered within MARK_WRITER_WAIT_MS; the request stays, and the caller may ask again. As long as

@@ -37,7 +37,7 @@ static uint64_t room_ms(const struct self_fencing *v, uint32_t budget_ms)
     return lease_length_ms(v->lease) / 2 + budget_ms;
 }
 
-/* Get the latest time for a reset of the node if a resource with this budget runs, on
+/* Get the time by which the node must be reset if a resource with this budget runs. The time is on
  * clock_boot_ms(), which is the watchdog's clock. */
 static uint64_t latest_ms(const struct self_fencing *v, uint32_t budget_ms)
 {
@@ -46,7 +46,8 @@ static uint64_t latest_ms(const struct self_fencing *v, uint32_t budget_ms)
     return end_ms == 0 ? UINT64_MAX : end_ms + budget_ms - lease_missed_ms(v->lease);
 }
 
-/* Get the longest time-out, in seconds, that would still be in time if it began to count now. */
+/* Get the longest time-out, in seconds, that would still reset the node in time if the countdown
+ * began now. */
 static unsigned most_s(const struct self_fencing *v, uint32_t budget_ms)
 {
     uint64_t now_ms = clock_boot_ms(), until_ms = latest_ms(v, budget_ms);
@@ -98,8 +99,8 @@ static unsigned wanted_timeout_s(const struct self_fencing *v, uint32_t budget_m
     return seconds < 1 ? 1 : seconds > TIMEOUT_S_MAX ? TIMEOUT_S_MAX : (unsigned)seconds;
 }
 
-/* Write to `message` that a time-out of `seconds` is too long: for any lease, or for what is left
- * of this one. Returns the error code. */
+/* Write to `message` that a time-out of `seconds` is too long, either for any lease or for what is
+ * left of the current one. Returns the error code. */
 static uint32_t refuse(const struct self_fencing *v, unsigned seconds, uint32_t budget_ms,
                        char *message, size_t size)
 {
@@ -275,8 +276,8 @@ uint32_t self_fencing_try(struct self_fencing *v, unsigned *ret_timeout_s, uint3
 
 /* ----------------------------------------------- any resource and SelfFencing */
 
-/* Hold an armed watchdog again: with the usual time-out, or with the shortest one if it is too late
- * for that. If it is too late even for the shortest one, the present countdown goes on: the
+/* Hold an armed watchdog again. Use the usual time-out, or the shortest one if the usual one would
+ * end too late. If even the shortest one would end too late, the present countdown goes on: the
  * resources that still run have no more time than that anyway. */
 static void hold_again(struct self_fencing *v)
 {
@@ -320,8 +321,8 @@ void self_fencing_update(struct self_fencing *v, const struct self_fencing_facts
         uv_timer_stop(&v->feed);
         watchdog_disarm(&v->watchdog);
     }
-    unmark(v); /* The watchdog may still be armed, but for a resource whose guardian holds the
-                * monitor's lock. */
+    unmark(v); /* If the watchdog is still armed, it is armed for a resource whose guardian holds
+                * the monitor's lock. */
 }
 
 void self_fencing_init(struct self_fencing *v, uv_loop_t *loop, const struct watchdog *watchdog,

@@ -1,41 +1,44 @@
 /* Decides when this node resets itself, and keeps the watchdog ready for it.
  *
- * For all resources: if one still runs half a second after it was killed because the lease is over,
- * the watchdog is armed, or the machine is rebooted, as configured (watchdog.h).
+ * For all resources: suppose that a resource is killed because the lease is over. If it still runs
+ * half a second later, the watchdog is armed, or the machine is rebooted, as configured
+ * (watchdog.h).
  *
- * For resources with SelfFencing, the watchdog is held before that. Such a resource may go on in
- * the kernel or in a device when all its processes are gone. So while one runs, the monitor holds
- * the watchdog open and feeds it, but only as long as a reset that begins to count now would still
- * come in time.
+ * For resources with SelfFencing, the watchdog is held from their start. Such a resource may go on
+ * in the kernel or in a device when all its processes are gone. So while one runs, the monitor
+ * holds the watchdog open and feeds it, but only as long as a countdown that begins now would still
+ * reset the node in time.
  *
- * Invariant: a node on which such a resource does not end is reset before the end of its lease plus
- * the resource's budget, whatever becomes of the monitor or the kernel. It holds because the
- * watchdog is fed at t only if t + its time-out is not later than that. The end of the lease is the
- * one that the monitor was told; the other nodes assume the same one or a later one. Only a feed
- * makes a watchdog count anew, and all feeds go through device_restart() in watchdog.c, which
- * refuses those that come too late. What follows if it refuses a feed
+ * Invariant: if such a resource does not end, its node is reset before a limit: the end of the
+ * lease plus the resource's budget. This holds whatever happens to the monitor or the kernel,
+ * because the watchdog is fed at time t only if t + its time-out is not later than that limit. The
+ * end of the lease is the one that the monitor was told; the other nodes assume the same one or a
+ * later one. Only a feed restarts the countdown. All feeds go through device_restart() in
+ * watchdog.c, which refuses those that come too late. The effect of a refusal depends on the
+ * purpose of the feed:
  *
- *   of the timer            the watchdog is not fed until the lease is renewed;
+ *   the timer's usual feed  the watchdog is not fed until the lease is renewed;
  *   to arm the watchdog     the present countdown goes on: arming never makes the reset later;
  *   to admit a resource     that resource does not start, and is tried again later;
  *   to hold an armed one    the watchdog gets the shortest time-out, or stays armed if that is too
  *                           late as well.
  *
- * A countdown that was in time stays so. Renewals move the end later. Starting more services moves
- * it earlier (lease_set_running()), but the other nodes still wait for as long as before. The least
- * budget becomes smaller only when a resource is admitted, and that resource starts only if the new
- * countdown is in time for it, too.
+ * A countdown that was in time when it began stays in time. Renewals move the end of the lease
+ * later. Starting more services moves it earlier (lease_set_running()), but the other nodes still
+ * wait for as long as before. The smallest budget becomes smaller only when a resource is admitted,
+ * and that resource starts only if the new countdown is in time for it, too.
  *
- * The time-out may be as long as the budget and half of a lease: just before the next renewal, no
- * more than half of the lease may be left. A budget is required: the end of a lease alone must not
- * reset a node whose resource can be stopped in order. The resource is killed
+ * The time-out may be at most the budget plus half of a lease: just before the next renewal, it is
+ * possible that only half of the lease is left. A budget is required: the end of a lease alone must
+ * not reset a node whose resource can be stopped in order. The resource is killed
  * SELF_FENCING_MARGIN_MS before the reset, so that the watchdog can be closed in time.
  *
  * If the monitor dies, the watchdog goes on counting, because resources may still run. No other
  * monitor may touch the watchdog then, so the daemon starts none while a mark is set
  * (base/reset_mark.h). The mark is set before the watchdog is held, and cleared when nothing needs
- * the watchdog any more. Another process does both, since the disk may hang (mark_writer.h): a
- * resource is not admitted before the mark is set, and nothing waits until it is cleared.
+ * the watchdog any more. Another process sets and clears the mark, since the disk may hang
+ * (mark_writer.h): a resource is not admitted before the mark is set, and nothing waits until it is
+ * cleared.
  *
  * Loop thread only. */
 #ifndef HOLDFAST_RESOURCES_SELF_FENCING_H
@@ -53,7 +56,7 @@ enum {
     SELF_FENCING_MARGIN_MS = 300,
     SELF_FENCING_FEED_MS = 100,
     SELF_FENCING_TRIAL_MS =
-        5000, /* Added to twice the time-out: some drivers reset only after two. */
+        5000, /* Added to twice the time-out: some drivers reset only after two time-outs. */
 };
 
 struct lease;
@@ -83,14 +86,14 @@ struct self_fencing { /* Embedded; private. */
 void self_fencing_init(struct self_fencing *v, uv_loop_t *loop, const struct watchdog *watchdog,
                        const struct lease *lease, struct mark_writer *marks,
                        void (*broken)(const char *text, void *data), void *data);
-/* Hold and feed the watchdog for a resource that is about to start and needs it. Returns 0,
- * ERROR_RETRY if that is possible only once the lease is renewed or the disk answers, or an error
- * code with the reason in `message`. */
+/* Hold and feed the watchdog for a resource that is about to start and needs it. Returns 0 on
+ * success. Returns ERROR_RETRY if the resource must wait until the lease is renewed or the disk
+ * answers. Any other error code comes with the reason in `message`. */
 uint32_t self_fencing_admit(struct self_fencing *v, uint32_t budget_ms, char *message, size_t size);
-/* Test whether the watchdog resets the node: feed it once more and then stop. According to the
- * driver, the reset is due within *ret_timeout_s. If the node has not been reset *ret_lasts_ms
- * after that feed, the test is over, and everything goes on as before. Start nothing until then.
- * Returns 0, or an error code with the reason in `message`. */
+/* Test whether the watchdog resets the node: feed it once more and then stop feeding it. According
+ * to the driver, the reset is due within *ret_timeout_s. If the node has not been reset
+ * *ret_lasts_ms after that feed, the test is over, and everything goes on as before. Start no
+ * resource during the test. Returns 0, or an error code with the reason in `message`. */
 uint32_t self_fencing_try(struct self_fencing *v, unsigned *ret_timeout_s, uint32_t *ret_lasts_ms,
                           char *message, size_t size);
 bool self_fencing_is_trying(const struct self_fencing *v);

@@ -267,8 +267,8 @@ static void unit_start(struct unit *u, struct life *life)
     struct unit_refusal why = {.code = life->code, .text = life->text};
 
     assert(!unit_is_live(u));
-    /* Properties are the same on all nodes, so the resource would fail on any other, too. Moving
-     * its group would only stop the other resources. */
+    /* Properties are the same on all nodes, so the resource would fail on any other node, too.
+     * Moving its group would only stop the other resources. */
     if (life->code == ERROR_CLUSTER_RESOURCE_CONFIGURATION_ERROR)
         why.refusal = MONITOR_REFUSES_NODES;
     u->operation = life->operation;

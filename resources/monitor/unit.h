@@ -56,8 +56,8 @@ struct unit_stop {
     size_t instructions_len;
 };
 void unit_offline(struct unit *u, const struct unit_stop *stop);
-/* Take the present properties, for the next stop. A stop that is under way keeps those that it
- * began with. */
+/* Store the current properties, to use them at the next stop. A stop that is under way keeps those
+ * that it began with. */
 void unit_configure(struct unit *u, const uint8_t *properties, size_t len);
 /* Terminate the resource, then report FAILED. Does nothing if `operation` is not the present
  * one. */
@@ -84,7 +84,7 @@ void unit_watch(struct unit *u, uint64_t operation, bool watched);
 void unit_terminate(struct unit *u);
 uint32_t unit_control(struct unit *u, uint32_t code, const uint8_t *input, size_t len);
 
-bool unit_is_live(const struct unit *u); /* Whether processes of it may run. */
+bool unit_is_live(const struct unit *u); /* Whether its processes may be running. */
 uint64_t unit_id(const struct unit *u);
 uint64_t unit_operation(const struct unit *u);
 /* Borrowed until the unit changes. */

@@ -1,5 +1,5 @@
-/* The alive checks of an online resource: a cheap one often, a thorough one
- * seldom, and the thorough one at once when the cheap one finds fault. */
+/* The alive checks of an online resource: the cheap check runs often, the thorough check seldom. If
+ * the cheap check fails, the thorough check runs at once. */
 #include "base/error.h"
 #include "resources/monitor/unit_private.h"
 
@@ -38,8 +38,8 @@ static void unit_on_is_alive(uv_timer_t *timer)
         uv_timer_start(&u->is_alive, unit_on_is_alive, 1, 0);
 }
 
-/* Set the time of the next checks. It counts from the end of the last one, so that slow checks do
- * not pile up. */
+/* Set the time of the next checks. The interval counts from the end of the last check, so that slow
+ * checks do not pile up. */
 void unit_plan_checks(struct unit *u)
 {
     const struct life *l = u->life;

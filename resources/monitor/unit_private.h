@@ -57,7 +57,8 @@ void unit_limit_start(struct unit *u, uint32_t pending_timeout_ms);
 /* Set how long it may take to stop without a sign of life. The handler's own time to stop
  * (stop_ms()) is added. */
 void unit_limit_stop(struct unit *u, uint32_t pending_timeout_ms);
-/* Start the limit anew. Call this at each start and stop, each sign of life, and each check. */
+/* Restart the timer of the limit. Call this at each start and stop, each sign of life, and each
+ * check. */
 void unit_arm_limit(struct unit *u);
 
 /* Start the alive checks of an online resource. */

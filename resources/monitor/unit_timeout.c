@@ -1,5 +1,5 @@
-/* Limits how long a resource may take without a sign of life to come online, to go offline, and to
- * answer an alive check. A resource that takes longer is terminated, and becomes Failed. */
+/* Limits how long a resource may give no sign of life while it comes online, goes offline, or
+ * answers an alive check. A resource that takes longer is terminated, and becomes Failed. */
 #include <inttypes.h>
 
 #include "base/error.h"

@@ -62,9 +62,9 @@ static int write_byte(int fd, char byte)
 }
 
 /* Return how often the timer runs out before the reset. Intel's TCO timer resets the machine when
- * it has run out for the second time, and both of its drivers set the time of one run. For the
- * oldest chipsets, iTCO_wdt halves that time itself. Then the reset comes sooner than expected,
- * which does no harm. */
+ * it has run out for the second time, and both of its drivers set the length of a single countdown.
+ * For the oldest chipsets, iTCO_wdt halves that time itself. Then the reset comes sooner than
+ * expected, which does no harm. */
 static unsigned device_expiries(const struct watchdog *w)
 {
     static const char *const twice[] = {"iTCO_wdt", "wdat_wdt"};
@@ -88,13 +88,14 @@ static int device_open(struct watchdog *w)
     return 0;
 }
 
-/* Set the watchdog's time-out to `seconds`, which feeds it, too, with many drivers; 0: only feed
- * it. No other function does either, so this one can keep the invariant of watchdog.h.
+/* Set the time-out to `seconds`; with many drivers this also feeds the watchdog. If `seconds` is 0,
+ * only feed it. No other function sets the time-out or feeds the watchdog, so this one can keep the
+ * invariant of watchdog.h.
  *
  * `most_s` is the longest time-out that the driver may have afterwards; 0: not known, which is
- * allowed only while no resource depends on the watchdog. Returns 0, an errno, or TOO_LATE without
- * having touched the device. If this process is frozen between reading the clock and writing to the
- * device, the feed is late by that time; only the kernel could prevent this. */
+ * allowed only while no resource depends on the watchdog. Returns 0, an errno, or TOO_LATE. With
+ * TOO_LATE the device was not touched. If this process is frozen between reading the clock and
+ * writing to the device, the feed is late by that time; only the kernel could prevent this. */
 static int device_restart(struct watchdog *w, unsigned seconds, unsigned most_s, uint64_t latest_ms)
 {
     uint64_t now_ms = clock_boot_ms();
@@ -116,9 +117,10 @@ static uint32_t code_of(int errnum)
     return errnum == TOO_LATE ? ERROR_INVALID_STATE : errnum == 0 ? 0 : error_from_errno(errnum);
 }
 
-/* Get the longest time-out that the driver may have after it was asked for `seconds`, which must
- * not be more than the time-out that the watchdog was last held with. A driver does not round a
- * request up beyond its present time-out, and if it refuses, that one stays. */
+/* Get the longest time-out that the driver may have after it was asked for `seconds`. `seconds`
+ * must not be more than the time-out that the watchdog was last held with. A driver does not round
+ * a request up beyond its present time-out, and if it refuses the request, the present time-out
+ * stays. */
 static unsigned device_most_s(const struct watchdog *w, unsigned seconds)
 {
     return seconds <= w->least_s && w->least_s < w->timeout_s ? w->least_s : w->timeout_s;
@@ -136,9 +138,9 @@ static int device_tell(const struct watchdog *w, unsigned *ret_seconds)
     return 0;
 }
 
-/* Set the shortest time-out from `seconds` on that the driver takes. If it refuses all that are
- * shorter than its present one, that one stays, and this returns EINVAL. A refused request does not
- * feed the watchdog. */
+/* Set the shortest time-out of at least `seconds` that the driver accepts. If the driver refuses
+ * all time-outs shorter than its present one, the present one stays, and this function returns
+ * EINVAL. A refused request does not feed the watchdog. */
 static int device_set(struct watchdog *w, unsigned seconds, uint64_t latest_ms)
 {
     unsigned has_s = TRIES_S;
@@ -154,9 +156,9 @@ static int device_set(struct watchdog *w, unsigned seconds, uint64_t latest_ms)
     return errnum;
 }
 
-/* Let the watchdog reset the node as soon as it can. If it counts already, the reset comes no later
- * than without this call. So if the driver keeps its own time-out, the watchdog is not fed: that
- * would only put the reset off. */
+/* Let the watchdog reset the node as soon as it can. If it is already counting down, the reset
+ * comes no later than without this call. So if the driver keeps its own time-out, the watchdog is
+ * not fed: a feed would only delay the reset. */
 static uint32_t device_arm(struct watchdog *w)
 {
     bool counts = w->held;
@@ -195,7 +197,8 @@ static uint32_t reboot_now(const struct watchdog *w)
     if (errnum == 0)
         return 0;
     log_error("fence", "%s: %s", w->sysrq, strerror(errnum));
-    /* Only if `sysrq` is the real file: with another path, as in tests, no reboot is meant. */
+    /* Call reboot() only if `sysrq` is the real file. Another path, such as that of a test, must
+     * not cause a reboot. */
     if (strcmp(w->sysrq, "/proc/sysrq-trigger") == 0 && reboot(RB_AUTOBOOT) != 0) {
         errnum = errno;
         log_error("fence", "cannot reboot: %s", strerror(errnum));

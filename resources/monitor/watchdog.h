@@ -2,22 +2,22 @@
  *
  * When the lease is over and something still runs (a process that the kernel does not let go), no
  * signal helps, and another node is about to start the same service. Therefore the monitor arms the
- * node's hardware watchdog: it opens the device and does not feed it. So the machine is reset,
- * unless everything ends before: then the monitor writes the magic 'V' and closes the device, which
- * disarms it. If a reboot is configured instead of the watchdog, the machine is rebooted at once,
- * without syncing anything: a sync may hang on the very disk that the process hangs on.
+ * node's hardware watchdog: it opens the device and does not feed it. The machine is then reset. If
+ * everything ends before the reset, the monitor disarms the watchdog: it writes the magic 'V' and
+ * closes the device. If a reboot is configured instead of the watchdog, the machine is rebooted at
+ * once, without syncing anything: a sync may hang on the very disk that the process hangs on.
  *
  * The watchdog is armed at no other time, so a monitor that dies or is upgraded causes no reset.
- * But while a resource with SelfFencing runs, which may go on when all its processes are gone, the
- * watchdog is held: open and fed as self_fencing.h says.
+ * But a resource with SelfFencing may go on when all its processes are gone. While such a resource
+ * runs, the watchdog is held: open and fed as self_fencing.h says.
  *
  * Invariant: once the watchdog is held, no countdown begins that might end later than `latest_ms`
  * (clock_boot_ms(); UINT64_MAX: no limit), and arming the watchdog never makes the reset later.
  *
- * All seconds here are those from the last feed to the reset. A driver's time-out may be less: the
- * timer of Intel's chipsets resets the machine only when it has run out twice. A driver may also
- * refuse a short time-out, or round it. So the functions below look for the shortest one that it
- * takes, and go by the time-out that it then reports.
+ * All time-outs here are the seconds from the last feed to the reset. A driver's time-out may be
+ * less: the timer of Intel's chipsets resets the machine only when it has run out twice. A driver
+ * may also refuse a short time-out, or round it. So the functions below look for the shortest
+ * time-out that the driver accepts, and rely on the value that the driver then reports.
  *
  * A driver that was loaded with `nowayout` ignores the 'V': then the node is reset in any case.
  * Loop thread only. */
@@ -52,14 +52,15 @@ void watchdog_init(struct watchdog *w, enum self_fence how, const char *device, 
  * time-out only if that brings the reset forward. Returns 0, or why the node cannot be reset. */
 uint32_t watchdog_arm(struct watchdog *w);
 bool watchdog_is_armed(const struct watchdog *w);
-/* Open the watchdog and hold it. Its time-out is the shortest that the driver takes from `*seconds`
- * on. If that is more than `most_s`, it is the shortest that the driver takes at all. *seconds
- * receives it. From here on watchdog_feed() must come more often than that.
+/* Open the watchdog and hold it. Set the shortest time-out of at least `*seconds` that the driver
+ * accepts. If that is more than `most_s`, set the driver's shortest time-out instead. *seconds
+ * receives the time-out that was set. From now on, call watchdog_feed() at intervals shorter than
+ * this time-out.
  *
  * If the watchdog is held already, its time-out may change, but never to a longer one. If it is
  * armed, it is held from now on. Returns ERROR_INVALID_STATE if the time-out would be more than
- * `most_s`, or the reset might come after `latest_ms`, or another error code with a message; then
- * the watchdog is as it was. */
+ * `most_s`, or the reset might come after `latest_ms`. Any other error code comes with a message.
+ * After an error the watchdog is unchanged. */
 uint32_t watchdog_hold(struct watchdog *w, unsigned *seconds, unsigned most_s, uint64_t latest_ms,
                        char *message, size_t size);
 /* Feed a watchdog that is held. ERROR_INVALID_STATE: the reset might then come after `latest_ms`,

@@ -15,7 +15,7 @@
 enum {
     DRAIN_MS = 1000, /* For the agent's last output to arrive after its end. */
     STREAMS = 3,
-    OUTPUT_MAX = 4096, /* Of longer output only the end is kept. */
+    OUTPUT_MAX = 4096, /* If the output is longer, only its end is kept. */
 };
 
 struct fence_agent {
@@ -98,8 +98,8 @@ static void last_words(struct fence_agent *f, char text[FENCE_TEXT_MAX])
     while (end > f->output && (end[-1] == '\n' || end[-1] == ' '))
         end--;
     *end = '\0';
-    /* Before other characters are replaced, which a secret may have; the longest secret first,
-     * since another one may be its beginning. */
+    /* Strike out the secrets before the loop below replaces characters that a secret may contain.
+     * Begin with the longest secret, since a shorter one may be its prefix. */
     qsort(f->secrets, f->secret_count, sizeof *f->secrets, by_length);
     for (unsigned i = 0; i < f->secret_count; i++)
         secret_strike(f->output, f->secrets[i]);
@@ -263,7 +263,7 @@ static uint32_t input_write(struct fence_agent *f, const struct fence_call *call
     }
     if (call->node != NULL)
         bytes_printf(&f->input, "nodename=%s\n", call->node);
-    /* Comes last: of a parameter that is given twice, the last one counts. */
+    /* Write the action last: if a parameter is given twice, the agent uses the last value. */
     bytes_printf(&f->input, "action=%s\n", call->action);
     return 0;
 }

@@ -2,8 +2,8 @@
  *
  * The protocol is ClusterLabs' FenceAgentAPI: "name=value" lines on standard input, the last of
  * them the action; the exit status is the answer. For `status` and `monitor` 0 means on
- * (reachable), 2 off, all else failed; for other actions 0 means done. A time-out is a failure,
- * never a success.
+ * (reachable), 2 means off, and any other status is a failure. For other actions 0 means done. A
+ * time-out is a failure, never a success.
  *
  * An agent may say that it has done something and be wrong. So the caller asks for the status
  * afterwards (node/fence.h).
@@ -12,14 +12,15 @@
  * it never block the loop. When its time is over, its process group is killed. When this process
  * dies, the kernel kills the agent (setpriv --pdeathsig): an agent must not go on switching power
  * when no one waits for it. Of its output only the last line is kept, at most FENCE_TEXT_MAX bytes
- * of it. The values of all parameters that may not be shown (base/secret.h) are struck out there.
- * SIGPIPE must be ignored. Loop thread only.
+ * of it. The values of all parameters that may not be shown (base/secret.h) are struck out of that
+ * line. SIGPIPE must be ignored. Loop thread only.
  *
  * The commands of a service, such as its CheckCommand, share no code with this (guardian.h). They
  * run under the service's guardian, which forks without libuv, and their output goes to the
- * service's log. A check has no time limit of its own: if it takes longer than the resource may,
- * the whole service is ended. An agent is ended alone, and its output is part of the answer. Both
- * have only in common that each program gets a session of its own. */
+ * service's log. A check has no time limit of its own: if it exceeds the resource's limit, the
+ * whole service is ended. When an agent's time is over, only the agent is ended, and its output is
+ * part of the answer. Agents and commands have only one thing in common: each program gets a
+ * session of its own. */
 #ifndef HOLDFAST_RESOURCES_FENCE_AGENT_H
 #define HOLDFAST_RESOURCES_FENCE_AGENT_H
 
@@ -30,8 +31,8 @@
 enum { FENCE_TEXT_MAX = 200, FENCE_PARAMETERS_MAX = 64, FENCE_WHOLE_MAX = 256 << 10 };
 
 enum fence_outcome {
-    FENCE_DONE,    /* Exit status 0: done; of status, monitor: on. */
-    FENCE_OFF,     /* Exit status 2, of status and monitor: off. */
+    FENCE_DONE,    /* Exit status 0: done. For the actions `status` and `monitor`: on. */
+    FENCE_OFF,     /* Exit status 2 for the actions `status` and `monitor`: off. */
     FENCE_FAILED,  /* Any other end. */
     FENCE_TIMEOUT, /* Killed at the end of its time. */
 };

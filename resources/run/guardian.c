@@ -132,8 +132,8 @@ static bool guardian_hear_one(struct guardian *g)
     struct guardian_message m;
     ssize_t n = recv(g->fd, &m, sizeof m, MSG_DONTWAIT);
 
-    /* If the guardian has ended with an order unread, this error comes once, before its last
-     * messages. */
+    /* If the guardian has ended without reading an order, recv() fails once with ECONNRESET before
+     * it returns the guardian's last messages. */
     if (n < 0 && errno == ECONNRESET)
         n = recv(g->fd, &m, sizeof m, MSG_DONTWAIT);
     if (n == sizeof m) {
@@ -172,7 +172,7 @@ static void guardian_end(struct guardian *g)
     g->events->gone(g->data);
 }
 
-/* List the living guardians and PID 1 of the namespace: their processes are not to be killed. */
+/* List the living guardians and PID 1 of the namespace: their processes must not be killed. */
 static size_t living_guardians(const struct guardians *gs, pid_t **ret)
 {
     size_t count = 0;
@@ -334,7 +334,7 @@ static uint32_t choose_space(struct guardians *gs, const struct guardian_plan *p
 
 /* Fork with all signals blocked, so that the child runs none of the monitor's signal handlers. Use
  * _Fork(), so that it runs none of libuv's fork handlers either. fork() would also reset the C
- * library's locks, which is not needed: the monitor has one thread, so none can be held here. */
+ * library's locks, which is not needed: the monitor has one thread, so no lock can be held here. */
 static pid_t fork_guardian(const struct guardians *gs, const struct guardian_plan *plan,
                            const int link[2])
 {
@@ -431,7 +431,8 @@ struct guardian *guardian_start(struct guardians *gs, const struct guardian_plan
     g->plan = *plan;
     g->next = gs->first;
     gs->first = g;
-    /* Events may come only from the loop, so try again there, and report only that failure. */
+    /* Events may come only from the loop. So if the launch fails here, try again from the loop, and
+     * report only a failure of that second attempt. */
     if (pace_ask(&gs->pace, &g->turn) && guardian_launch(g, why, sizeof why) != 0)
         pace_repeat(&gs->pace, &g->turn);
     return g;

@@ -45,8 +45,8 @@ enum guardian_command {
 };
 
 /* How a service runs: each command by /bin/sh -c, in a session of its own, with standard input from
- * /dev/null and its output appended to a file. The plan is borrowed until the first event. That may
- * come long after guardian_start(), since only a few guardians start at a time. */
+ * /dev/null and its output appended to a file. The plan is borrowed until the first event. That
+ * event may come long after guardian_start(), since only a few guardians start at a time. */
 struct guardian_plan {
     const char *name; /* The service's name, for lists of processes; NULL: none. */
     const char *commands[GUARDIAN_COMMAND_COUNT]; /* NULL: none. MAIN is needed. */
@@ -61,7 +61,7 @@ struct guardian_plan {
     bool host_processes;  /* Run it outside the PID namespace, so that it sees all processes. */
     uint32_t budget_ms;   /* Time to end the service after the end of the lease; 0: at once. */
     uint32_t undo_ms;     /* The longest time that STOP may run after everything was killed. */
-    bool only_undo; /* Run only STOP: the service has ended with a guardian that was killed. */
+    bool only_undo;       /* Run only STOP: the service ended when its first guardian was killed. */
 };
 
 struct guardian_events {
@@ -85,8 +85,8 @@ struct guardian_events {
 uint32_t guardians_open(uv_loop_t *loop, int lock_fd, const struct lease_end *deadline,
                         struct guardians **ret);
 /* Run all services that are started from now on in a PID namespace, unless their plan says
- * otherwise. Call it before the first start. Returns false if this machine allows none, with cause
- * and remedy in `why`. `dir`, the monitor's folder, is borrowed. */
+ * otherwise. Call it before the first start. Returns false if this machine allows no PID namespace,
+ * with cause and remedy in `why`. `dir`, the monitor's folder, is borrowed. */
 bool guardians_use_pid_namespace(struct guardians *gs, const char *dir, char *why, size_t size);
 /* Call it only when all guardians are gone. `gs` is freed once the loop has run. */
 void guardians_close(struct guardians *gs);
@@ -96,10 +96,11 @@ void guardians_close(struct guardians *gs);
  * is never forked: only gone() follows. Call guardian_free() after gone(). */
 struct guardian *guardian_start(struct guardians *gs, const struct guardian_plan *plan,
                                 const struct guardian_events *events, void *data);
-/* Run one of the plan's commands beside the service; ran() follows. A command that runs already is
- * not started again. */
+/* Run one of the plan's commands beside the service; ran() follows. A command that is already
+ * running is not started again. */
 void guardian_run(struct guardian *g, enum guardian_command command);
-/* Replace the plan's undo_ms. A STOP that runs after a kill already keeps its time. */
+/* Replace the plan's undo_ms. If STOP is already running after a kill, it keeps its old time
+ * limit. */
 void guardian_set_undo(struct guardian *g, uint32_t undo_ms);
 /* Stop in good order: processes that outlive the main process may go on until guardian_kill(). With
  * `terminate`, send SIGTERM to the main process's group now. */

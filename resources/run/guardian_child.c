@@ -36,15 +36,15 @@ enum {
     /* How long killed processes may take to die before the guardian looks for them again. */
     KILL_ROUND_MS = 20,
     KILL_ROUND_MS_MAX = 500,
-    /* After so many rounds that only waited for one more process to die, the guardian looks for
-     * processes all the same: while a service keeps forking, its processes keep dying, too. */
+    /* As long as processes keep dying, the guardian only waits. After this many such rounds it
+     * looks for processes anyway: while a service keeps forking, its processes keep dying, too. */
     KILL_ROUNDS_BLIND = 8,
-    /* When the lease ends, the guardian acts so much later than the monitor, which can report more.
-     * This is well below the smallest guard_ms, so the guardian, too, acts before the lease ends
-     * for the other nodes. */
+    /* When the lease ends, the guardian acts this much later than the monitor, which can report
+     * more. This is well below the smallest guard_ms, so the guardian, too, acts before the lease
+     * ends for the other nodes. */
     LEASE_GRACE_MS = 8,
-    /* So long before the deadline, the guardian checks whether the deadline was moved to an earlier
-     * time, as it is when more services run (lease.h). */
+    /* The guardian wakes up this long before the deadline, to check whether the deadline was moved
+     * to an earlier time. That happens when more services run (lease.h). */
     LEASE_LOOK_MS = 250,
     WAIT_MS_MAX = 3600000, /* Longest wait in one poll(); longer ones continue. */
 };
@@ -67,7 +67,7 @@ struct warden {
     bool stop_ran;          /* STOP was started at least once. */
     bool at_once;           /* There is no time to run STOP after the kill. */
     uint32_t undo_limit_ms; /* The longest time that STOP may run after the kill. */
-    uint64_t undo_ms; /* Not 0: everything was killed, and STOP may run until then. */
+    uint64_t undo_ms;       /* Not 0: everything was killed, and STOP may run until this time. */
 };
 
 static void tell(const struct warden *w, enum guardian_news news, int value, int detail)
@@ -192,8 +192,8 @@ static _Noreturn void child_run(const struct warden *w, enum guardian_command co
         child_fail(report, STAGE_USER);
     if (chdir(plan->directory) != 0)
         child_fail(report, STAGE_DIRECTORY);
-    /* If guardian and monitor are both killed, the kernel still ends at least this process. Must
-     * come after the change of user, which resets it. */
+    /* If guardian and monitor are both killed, the kernel still ends at least this process. Set
+     * this after the change of user, which resets the setting. */
     prctl(PR_SET_PDEATHSIG, SIGKILL);
     if (getppid() != guardian)
         _exit(127);
@@ -207,8 +207,9 @@ static _Noreturn void child_run(const struct warden *w, enum guardian_command co
 
 /* --------------------------------------------------------- starting processes */
 
-/* Fork a process for `command`. Not with fork(), which runs what libuv registered with
- * pthread_atfork(): that closes descriptors whose numbers are in use for other things here. */
+/* Fork a process for `command`. Do not use fork(): it runs the handler that libuv registered with
+ * pthread_atfork(), and that handler closes descriptors whose numbers are in use for other things
+ * here. */
 static pid_t spawn(const struct warden *w, enum guardian_command command, int report)
 {
     pid_t guardian = getpid();
@@ -292,9 +293,9 @@ static void kill_beside(const struct warden *w, enum guardian_command command)
     }
 }
 
-/* End what the main process left behind when it stopped in good order, but for STOP. READY and
- * CHECK have nothing to look at any more, and may never end by themselves. Others get SIGTERM, but
- * never twice: many take a second one as a wish to hurry. */
+/* End what the main process left behind when it stopped in good order, but spare STOP. READY and
+ * CHECK have nothing to look at any more, and may never end by themselves. Other processes get
+ * SIGTERM, but never twice: many programs treat a second SIGTERM as a request to hurry. */
 static void terminate_rest(const struct warden *w)
 {
     struct tree tree = {0};
@@ -453,8 +454,9 @@ static bool listen_to_monitor(struct warden *w)
     return n == sizeof r;
 }
 
-/* Handle signals: SIGTERM ends the service. The kernel sends it when the monitor is dead, but so
- * may an operator. So only the closed link says that there is no time for STOP. */
+/* Handle signals: SIGTERM ends the service. The kernel sends SIGTERM when the monitor dies, but an
+ * operator may send it, too. So the signal does not cancel STOP; only a closed link says that there
+ * is no time for STOP. */
 static void take_signals(struct warden *w)
 {
     struct signalfd_siginfo info;
@@ -475,9 +477,10 @@ static uint64_t own_deadline(const struct warden *w)
     return at_ms == 0 ? 0 : at_ms + w->plan->budget_ms + LEASE_GRACE_MS;
 }
 
-/* Set the timer to the deadline. A renewal moves the deadline without a message. So once in a lease
- * the timer of an earlier deadline fires, and is set again. As a timer of CLOCK_BOOTTIME it fires
- * at once when a suspended machine wakes up. Otherwise it may fire early, and is set again, too. */
+/* Set the timer to the deadline. A renewal moves the deadline without a message. So once per lease
+ * the timer fires for an outdated deadline, and is set again. The timer uses CLOCK_BOOTTIME, so it
+ * fires at once when a suspended machine wakes up. It may also fire early (clock_timer_ms()), and
+ * is then set again. */
 static void arm_timer(struct warden *w)
 {
     uint64_t at_ms = own_deadline(w);
@@ -544,7 +547,7 @@ static void serve(struct warden *w)
             break;
         }
         if (fds[3].revents != 0 && read(w->timer, &times, sizeof times) == sizeof times)
-            w->armed_ms = 0; /* The timer was that of an earlier deadline, or early. */
+            w->armed_ms = 0; /* The timer fired early, or for an outdated deadline. */
         take_signals(w);
         if (w->exec >= 0 && fds[2].revents != 0)
             main_told(w);
@@ -555,10 +558,10 @@ static void serve(struct warden *w)
     }
 }
 
-/* Run STOP after a service that did not end in order, to undo what it has left in the machine. Its
- * processes are gone, so STOP finds the same as after a service that has ended by itself. If STOP
- * has run before, it may have relied on the service to clean up, or was killed with it. The end of
- * the lease ends this STOP, too. */
+/* Run STOP after a service that did not end in order, to undo what it has left in the machine. The
+ * service's processes are gone, so STOP finds the same situation as after a service that has ended
+ * by itself. If STOP has run before, it may have relied on the service to clean up, or was killed
+ * with it. The end of the lease ends this STOP, too. */
 static void undo(struct warden *w)
 {
     bool in_order = w->stop_ran && !w->killing;
@@ -577,7 +580,8 @@ static void undo(struct warden *w)
 }
 
 /* Return whether the monitor lives. It may have died before prctl() asked for the signal. Inside a
- * namespace it has no process id: there, look whether its end of the link is closed. */
+ * namespace the monitor has no process id, so a guardian in a namespace checks whether the
+ * monitor's end of the link is closed. */
 static bool monitor_lives(const struct warden *w, pid_t monitor)
 {
     struct pollfd link = {.fd = w->link};
@@ -640,7 +644,7 @@ static bool prepare(struct warden *w)
     return w->space == NULL || pid_namespace_enter(w->space) == 0;
 }
 
-/* Open the log and start the service, or tell why that cannot be. */
+/* Open the log and start the service, or tell the monitor why that is not possible. */
 static void begin(struct warden *w)
 {
     w->log = open_log(w->plan);

@@ -17,8 +17,8 @@
 
 enum {
     ROUND_US = 2000,
-    /* After so many rounds, give up on a process that cannot die because it hangs in the kernel: a
-     * node without a monitor would be worse. */
+    /* After this many rounds, give up on a process that cannot die because it hangs in the kernel:
+     * a node without a monitor would be worse. */
     ROUNDS_MAX = 500,
 };
 
@@ -43,7 +43,7 @@ static void read_environment(const char *pid, struct bytes *ret)
 
 /* Return whether `dir` is the same folder for process `pid` as for this one. In a container the
  * same path leads to the folder of another node. A service may have changed its root to one that
- * lacks the path: then what its nearest ancestor sees counts. */
+ * lacks the path: in that case, use the nearest ancestor process that sees the path. */
 static bool shares_folder(pid_t pid, const char *dir)
 {
     struct stat own, other;
@@ -63,8 +63,8 @@ static bool shares_folder(pid_t pid, const char *dir)
 }
 
 /* Kill all processes that have the mark in their environment and share the folder. Returns how
- * many. `mark` is the variable's text between two 0 bytes: the one that ends the variable before
- * it, and its own. */
+ * many. `mark` is the variable's text between two 0 bytes: the first ends the previous variable,
+ * and the second ends this variable. */
 static unsigned kill_marked(const char *mark, size_t len, const char *dir)
 {
     struct bytes environment = BYTES_INIT;

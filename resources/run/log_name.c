@@ -48,7 +48,7 @@ static bool is_owner(const char *link, const char *service)
 }
 
 /* Take the file for `service`. Returns false if it belongs to another service. A file belongs to
- * nobody if it is missing, or if it is older than these links. */
+ * nobody if it is missing, or if it has no link because an older version made it. */
 static bool take(const char *link, const char *path, const char *service)
 {
     bool taken = symlink(service, link) == 0;

@@ -20,10 +20,10 @@ const char *log_name_ending(struct arena *a, const char *folder, const char *ser
 /* Get the path of the service's log, for readers. Creates nothing, and the file may be missing. Any
  * process. */
 const char *log_find(struct arena *a, const char *folder, const char *service);
-/* Make a file name in `a` from `name`. Each character that is not a letter, digit, '.', '-' or
- * '_' becomes '_', and so does a '.' in front. Names that differ only in such characters get
- * the same file name. A name that would be too long with its ending is cut, and gets its
- * digest at the end. The names of the files beside it (log_owner.h, log_rotate.h) fit, too. */
+/* Make a file name in `a` from `name`. Each character that is not a letter, digit, '.', '-' or '_'
+ * becomes '_', and so does a '.' in front. Names that differ only in such characters get the same
+ * file name. A name that would be too long with its ending is cut, and gets its digest at the end.
+ * The result leaves room for the longer names of the related files (log_owner.h, log_rotate.h). */
 const char *log_file_name(struct arena *a, const char *name, const char *ending);
 
 #endif

@@ -55,8 +55,8 @@ void log_take(const char *path, uint64_t id)
     free(link);
 }
 
-/* Remove the link with the service's name last: while it exists, the daemon finds what is left when
- * it looks for old logs again (node/log_keeper.c). */
+/* Remove the link with the service's name last: as long as this link exists, the daemon's next
+ * search for old logs finds the remaining files (node/log_keeper.c). */
 void log_remove(const char *path)
 {
     char *paths[] = {xasprintf("%s" LOG_ROTATED, path), xstrdup(path), link_of(path, ".id"),

@@ -1,7 +1,7 @@
-/* Tells which resource a log belongs to, since a deleted one may have had the same name. A link
- * beside the log, `.FILE.id`, holds the id of the resource that writes there. A log without this
- * link is from an older version, and counts as that of any resource with its name. Blocks for as
- * long as the disk takes. */
+/* Tells which resource a log belongs to, since a deleted resource may have had the same name. A
+ * link beside the log, `.FILE.id`, holds the id of the resource that writes there. A log without
+ * this link is from an older version, and belongs to any resource with the matching name. Blocks
+ * for as long as the disk takes. */
 #ifndef HOLDFAST_RESOURCES_LOG_OWNER_H
 #define HOLDFAST_RESOURCES_LOG_OWNER_H
 
@@ -12,10 +12,10 @@
 uint64_t log_owner(const char *path);
 /* Return whether the log at `path` is that of the resource `id`, as far as is known. */
 bool log_belongs_to(const char *path, uint64_t id);
-/* Make the log at `path` that of the resource `id`. What another resource has left there is
- * removed. Only one process at a time may call it. */
+/* Assign the log at `path` to the resource `id`. If the log belongs to another resource, remove its
+ * files first. Only one process at a time may call it. */
 void log_take(const char *path, uint64_t id);
-/* Remove a log with all that lies beside it. */
+/* Remove a log together with its rotated file and its links. */
 void log_remove(const char *path);
 
 #endif

@@ -8,9 +8,9 @@
 
 #define LOG_ROTATED ".1" /* Added to the name of the file. */
 
-/* If `path` takes more than `most` bytes, move the last `most` of them to `path`.1, which loses its
- * old content. Returns 0 or an errno. If they cannot be moved they are lost all the same, since a
- * full disk would harm this node more. */
+/* If `path` takes more than `most` bytes, copy its last `most` bytes to `path`.1, replacing that
+ * file's content, and empty `path`. Returns 0 or an errno. If the copy fails, `path` is emptied
+ * anyway, since a full disk would harm this node more. */
 int log_rotate(const char *path, uint64_t most);
 
 #endif

@@ -52,8 +52,8 @@ static uint32_t open_log(const char *folder, const char *service, uint64_t id, i
     return error == 0 || (*ret_fd < 0 && error == ENOENT) ? 0 : error_from_errno(error);
 }
 
-/* Drop the first line, unless it is the only one: of a line that is too long to be read whole, the
- * end is better than nothing. */
+/* Drop the first line, unless it is the only one: if a line is too long to be read whole, its end
+ * is better than nothing. */
 static void drop_first_line(struct bytes *text)
 {
     const uint8_t *end = text->len == 0 ? NULL : memchr(text->data, '\n', text->len - 1);
@@ -134,7 +134,7 @@ uint32_t log_text_tail(const char *folder, const char *service, uint64_t id, uns
 }
 
 /* Drop the last line if it has no end yet. If a single line fills all that is read at once, drop
- * only the part of a character at its end. */
+ * only an incomplete character at its end. */
 static void cut_last_line(struct bytes *text)
 {
     const uint8_t *end = text->len == 0 ? NULL : memrchr(text->data, '\n', text->len);

@@ -11,8 +11,9 @@
 enum { LOG_TEXT_BYTES_MAX = 256 << 10 };
 
 /* Read the last `lines` of the log of `service`; *ret_end is the length of the log. `folder` holds
- * the logs of all services. `id` is that of the resource: the log of a deleted resource with the
- * same name is not read. 0: not known. Returns 0, also if there is no log yet, or an error code. */
+ * the logs of all services. `id` is the resource's id, or 0 if it is not known. The log of a
+ * deleted resource with the same name is not read. Returns 0, also if there is no log yet, or an
+ * error code. */
 uint32_t log_text_tail(const char *folder, const char *service, uint64_t id, unsigned lines,
                        struct bytes *ret, uint64_t *ret_end);
 /* Read the whole lines after position `from`, an earlier *ret_end. Read from the beginning if the

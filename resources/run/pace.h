@@ -5,9 +5,9 @@
  * busy to see the renewals of its lease, and the new processes would keep the daemon from the
  * processor.
  *
- * A turn that takes longer than `patience_ms` waits for something else than the processor (a name
- * service, a disk). It then counts no longer, so that the others do not wait for it. Loop thread
- * only. */
+ * A turn that takes longer than `patience_ms` is waiting for something other than the processor (a
+ * name service, a disk). Such a turn no longer counts towards the limit, so that the others do not
+ * wait for it. Loop thread only. */
 #ifndef HOLDFAST_RESOURCES_PACE_H
 #define HOLDFAST_RESOURCES_PACE_H
 
@@ -37,9 +37,9 @@ bool pace_ask(struct pace *p, struct turn *t);
 /* Let a waiting turn begin before all others, even beyond the limit: begin() is called in the next
  * round of the loop. */
 void pace_hurry(struct pace *p, struct turn *t);
-/* Let a turn that has begun begin once more, in the next round of the loop. */
+/* Repeat a turn that has already begun: begin() is called in the next round of the loop. */
 void pace_repeat(struct pace *p, struct turn *t);
-/* End a turn that has begun or waits. No effect on any other. */
+/* End a turn that has begun or waits. Has no effect on a turn in any other state. */
 void pace_end(struct pace *p, struct turn *t);
 bool pace_is_waiting(const struct turn *t);
 /* Call it only while no turn waits. `closed` gets the handle, with `data` in it. */

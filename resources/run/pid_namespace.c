@@ -59,7 +59,7 @@ struct pid_namespace {
 
 /* --------------------------------------------------------------- process ids */
 
-/* Get this process's id outside the namespace. `proc` is the /proc from there. */
+/* Get this process's id outside the namespace. `proc` is the /proc of the outer namespace. */
 static pid_t number_outside(int proc)
 {
     char text[24];
@@ -98,9 +98,9 @@ static pid_t fork_as(uint64_t flags, pid_t inside, pid_t outside)
     return (pid_t)syscall(SYS_clone3, &args, sizeof args);
 }
 
-/* Fork a child that has the same process id inside and outside, which must be free on both sides.
- * Try ids that lie far apart: where many services run, neighbouring ids are mostly taken, and each
- * attempt takes time. */
+/* Fork a child that has the same process id inside and outside the namespace. The id must be free
+ * on both sides. Try ids that lie far apart: where many services run, neighbouring ids are mostly
+ * taken, and each attempt takes time. */
 static pid_t fork_same(int proc, unsigned numbers)
 {
     enum { PRIME = 7919 };
@@ -144,7 +144,7 @@ struct submount {
 struct proc_mount {
     struct submount below[SUBMOUNTS_MAX]; /* Mounts within /proc: nfsd, binfmt_misc. */
     unsigned count;
-    char options[64]; /* Mount options of /proc on visibility: hidepid, gid. */
+    char options[64]; /* Mount options of /proc that control visibility: hidepid, gid. */
 };
 
 /* Lines of mountinfo: "id parent device root POINT options [shared:n]... - type source OPTIONS". */
@@ -296,8 +296,8 @@ static bool is_dead(const char *pid)
     return dead;
 }
 
-/* Return whether processes other than PID 1 live. Dead guardians do not count: they are children
- * of the monitor, and if that is dead they may never be reaped. */
+/* Return whether processes other than PID 1 live. Dead guardians do not count: they are children of
+ * the monitor, and if the monitor is dead they may never be reaped. */
 static bool others_live(void)
 {
     const struct dirent *entry;

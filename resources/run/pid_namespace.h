@@ -4,18 +4,19 @@
  * killed at the same moment. The kernel ensures this: when PID 1 ends, the kernel kills all others,
  * and PID 1 is gone only after them. So if every process of Holdfast, PID 1 included, gets SIGKILL
  * at once, all services end, however they forked. While the kernel is ending them, the monitor's
- * lock may be free already: base/dying_mark.h tells whether the kernel still does.
+ * lock may be free already: base/dying_mark.h tells whether the kernel is still ending them.
  *
- * All services of a monitor share one namespace: they see each other's processes and mounts as
- * without one, and their start and end cost no more. Guardians run in it, the monitor does not. PID
- * 1 ("hf-init") only reaps, and ends all when the monitor dies.
+ * All services of a monitor share one namespace: they see each other's processes and mounts as they
+ * would without a namespace, and starting or ending a service has no extra cost. Guardians run in
+ * the namespace, the monitor does not. PID 1 ("hf-init") only reaps, and ends all when the monitor
+ * dies.
  *
  * Services should notice little of the namespace:
  *
  * - The main process of a service has the same process id inside and outside, so that its pid file
  *   is right for both. Its other processes have one id inside and another outside. The ids inside
- *   are taken from the other half of all ids, which the machine hardly uses: so a process outside
- *   that signals such an id hits no wrong process.
+ *   are far from those that the machine currently uses: they begin half the range of ids away. So
+ *   if a process outside signals such an id, it does not hit a wrong process.
  * - Services see the /proc of the namespace. This needs a mount namespace, in which all other
  *   mounts are shared with the machine in both directions. Where the machine's own mounts are
  *   private, this is impossible, and no namespace is made.
@@ -50,11 +51,12 @@ bool pid_namespace_is_dying(const struct pid_namespace *ns);
 void pid_namespace_reaped(struct pid_namespace *ns);
 
 /* Put the next forks of this process into the namespace (`inside`), or where the process itself is.
- * Returns 0 or an errno: then do not fork. */
+ * Returns 0 or an errno. After an error, do not fork. */
 int pid_namespace_aim(struct pid_namespace *ns, bool inside);
 
 /* Enter the mount namespace, to see the mounts and /proc of the services. A guardian that was
- * forked inside calls this once. The working folder is / then. Returns -1 with errno. */
+ * forked inside calls this once. Afterwards the working folder is /. On failure, returns -1 with
+ * errno. */
 int pid_namespace_enter(const struct pid_namespace *ns);
 /* Like _Fork(), for guardians; the child has the same process id inside and outside. */
 pid_t pid_namespace_fork(const struct pid_namespace *ns);

@@ -33,8 +33,8 @@ static int lock_memory(void)
 {
     struct rlimit limit;
 
-    /* Under a limit, every later allocation that exceeds it would fail, and the monitor with it:
-     * then do not lock memory at all. */
+    /* If the amount of locked memory is limited, do not lock memory at all. Every later allocation
+     * beyond the limit would fail, and the monitor would fail with it. */
     if (!is_capable(CAP_IPC_LOCK) &&
         (getrlimit(RLIMIT_MEMLOCK, &limit) != 0 || limit.rlim_cur != RLIM_INFINITY))
         return EPERM;

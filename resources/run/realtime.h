@@ -3,12 +3,12 @@
  * lets it run before others on a busy machine.
  *
  * Priority does not help a process on a CPU that a hypervisor has taken away for a moment: the
- * kernel does not know, and the service may go on on another CPU. Therefore, with real-time
- * priority, the monitor keeps to the lower half of its CPUs and guardians to the upper half.
- * Invariant: the two processes that can end a service never wait for the same CPU. With two CPUs,
- * one of them waits for the CPU that the service runs on: if both CPUs stand still, so does the
- * service. With more CPUs, a service can run on only if two CPUs stand still at once. (Without the
- * priority, it is better that both processes use whichever CPU is idle.)
+ * kernel does not notice this, and the service may keep running on another CPU. Therefore, with
+ * real-time priority, the monitor keeps to the lower half of its CPUs and guardians to the upper
+ * half. Invariant: the two processes that can end a service never wait for the same CPU. With two
+ * CPUs, one of these processes uses the same CPU as the service: if both CPUs stand still, so does
+ * the service. With more CPUs, a service can outlive the lease only if two CPUs stand still at
+ * once. (Without the priority, it is better that both processes use whichever CPU is idle.)
  *
  * Services inherit none of it: fork() ends memory locks, SCHED_RESET_ON_FORK ends the priority, and
  * realtime_leave() gives them all CPUs. Guardians take the priority for themselves. One thread per
@@ -25,8 +25,8 @@ void realtime_enter(void);
 void realtime_end(void);
 /* For a guardian: take the monitor's priority if permitted, and the other half of the CPUs. When a
  * lease ends with hundreds of services, hundreds of guardians have to run in time, before the
- * processes that keep the machine busy. Logs nothing if it is not permitted: the monitor has done
- * so. */
+ * processes that keep the machine busy. Logs nothing if the priority is not permitted: the monitor
+ * has already logged that. */
 void realtime_follow(void);
 /* Allow this process all CPUs that the monitor had. Call it between fork() and exec(). */
 void realtime_leave(void);

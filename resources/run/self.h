@@ -16,8 +16,8 @@ void self_remember_arguments(int argc, char **argv);
  * process. */
 void self_rename(const char *name, const char *what);
 
-/* Make the out-of-memory killer choose this process, and those that it forks, after all others, if
- * permitted (CAP_SYS_RESOURCE): when the monitor ends, so do all services. */
+/* Make this process, and those that it forks, the last choice of the out-of-memory killer, because
+ * all services end when the monitor ends. Works only if permitted (CAP_SYS_RESOURCE). */
 void self_spare(void);
 /* Undo self_spare(), for a service: between fork() and exec(). */
 void self_spare_no_more(void);

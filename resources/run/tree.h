@@ -23,7 +23,7 @@ struct tree {
 
 /* Fill the tree with the descendants of `root`, without `root` itself, and without the processes
  * `cut` and all below them. Where the kernel lists children (CONFIG_PROC_CHILDREN), the cost grows
- * with the number of descendants, elsewhere with that of all processes. Returns how many were
+ * with the number of descendants, otherwise with the number of all processes. Returns how many were
  * found. */
 size_t tree_find(struct tree *t, pid_t root, const pid_t *cut, size_t cut_count);
 
@@ -35,8 +35,8 @@ void tree_scan(struct tree *t);
  * below them are left out. Returns how many. */
 size_t tree_mark(struct tree *t, pid_t root, const pid_t *cut, size_t cut_count);
 /* Do one round of ending all descendants of `root` (`cut` as in tree_find()): stop each one, so
- * that none can fork meanwhile, then send each SIGKILL. Returns how many there were, dead ones not
- * yet reaped included. */
+ * that none can fork meanwhile, then send each SIGKILL. Returns their number, including dead ones
+ * that are not yet reaped. */
 size_t tree_kill(struct tree *t, pid_t root, const pid_t *cut, size_t cut_count);
 void tree_release(struct tree *t);
 /* Return the parent of a process, or 0 if it has none in this PID namespace or does not exist. */

@@ -1,9 +1,9 @@
 /* The resource type "Dummy": runs nothing, and otherwise behaves as its private properties say
  * (resources/types/types.c lists them). For tests and demonstrations.
  *
- * Its offline instruction, named "Dummy" (or "dummy", its alias), is a DWORD or an SZ. To show
- * that it was read, the resource quotes it in its last report and appends it to the file RecordFile
- * (without that, a file in the monitor's folder). */
+ * Its offline instruction, named "Dummy" (or "dummy", its alias), is a DWORD or an SZ. To show that
+ * it was read, the resource quotes it in its last report and appends it to the file RecordFile (if
+ * RecordFile is not set, to a file in the monitor's folder). */
 #ifndef HOLDFAST_RESOURCES_DUMMY_H
 #define HOLDFAST_RESOURCES_DUMMY_H
 

@@ -62,8 +62,9 @@ struct handler_context {
     uint32_t budget_ms; /* Time to end the resource after the end of the lease; 0: at once. */
     const struct type *type;
     const struct value *properties; /* Checked against the type, required ones are there. */
-    const struct value *newest;     /* The properties as they were last set before the stop: read
-                                     * those here that take effect with the next stop. */
+    const struct value *newest;     /* The properties as they were last set before the stop. If a
+                                     * property takes effect with the next stop, read it from
+                                     * here. */
     const struct handler_events *events;
     void *data; /* For the events. */
 };
@@ -84,17 +85,18 @@ struct handler_ops {
      * then report nothing for online() any more. If the instructions are malformed, ends with
      * FAILED and ERROR_INVALID_DATA. */
     void (*offline)(struct handler *h, const uint8_t *instructions, size_t len);
-    /* Get how long, in ms, the handler itself gives the resource to stop after offline(), by its
-     * properties. The monitor expects no progress before that. NULL: 0. */
+    /* Get the time, in ms, that the resource's properties allow for stopping after offline(). The
+     * monitor expects no progress during this time. NULL: 0. */
     uint64_t (*stop_ms)(const struct handler *h);
-    /* Get what the pending online(), offline() or check is waiting for, in `a`, for the text of a
-     * time-out. The function, or its result, is NULL if there is nothing to say. */
+    /* Describe what the pending online(), offline() or check is waiting for. The text is allocated
+     * in `a`, and goes into the message about a time-out. The function, or its result, is NULL if
+     * there is nothing to say. */
     const char *(*waits_for)(const struct handler *h, struct arena *a);
     /* End everything at once. Cannot fail. Comes at most once, at any time after online(). One
      * OFFLINE follows when no process is left; other events are ignored. */
     void (*terminate)(struct handler *h);
-    /* After terminate(): do not undo any more what the resource has left in the machine: there is
-     * no time. NULL: terminate() undoes nothing. */
+    /* Stop undoing what the resource has left in the machine, because there is no time. Comes only
+     * after terminate(). NULL: terminate() undoes nothing. */
     void (*hurry)(struct handler *h);
     /* A cheap and a thorough check of an online resource, one at a time; NULL for types that notice
      * failures by themselves. */

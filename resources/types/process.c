@@ -37,13 +37,13 @@ struct handler {
     struct guardian_plan plan;
     uint64_t started_ms; /* When the command began, by clock_boot_ms(). */
     uv_timer_t timer; /* Next run of ReadyCommand; end of StopTimeout; a delayed report. */
-    bool ready_failed;  /* A run of ReadyCommand has failed, */
-    int ready_status;   /* the last one with this wait status. */
+    bool ready_failed;  /* A run of ReadyCommand has failed. */
+    int ready_status;   /* Wait status of the last run of ReadyCommand. */
     bool stop_ran;      /* A run of StopCommand has ended. */
     bool killed;        /* StopTimeout ran out. */
     bool misinstructed; /* The offline instruction was not valid. */
     bool lost;          /* The guardian was killed, so it has not run StopCommand. */
-    bool undone;        /* Another guardian has run it instead. */
+    bool undone;        /* Another guardian has run StopCommand instead. */
     bool hurried;       /* There is no time for StopCommand. */
 };
 
@@ -142,7 +142,7 @@ static void on_exited(int wait_status, void *data)
                             "%s soon after its start: CommandLine must stay in the "
                             "foreground",
                             text);
-    /* A service that is to stop may end in any way. */
+    /* If the service is being stopped, any kind of exit is fine. */
     if (h->state != PROCESS_STOPPING)
         fail(h, ERROR_RESOURCE_FAILED, text);
 }
@@ -213,8 +213,8 @@ static void on_late_gone(uv_timer_t *timer)
 
 static const struct guardian_events process_guardian_events;
 
-/* Have a new guardian run the StopCommand that a killed one could not, once. Returns whether one
- * was started. */
+/* If the guardian was killed and could not run StopCommand, start a new guardian to run it. This is
+ * tried only once. Returns whether a guardian was started. */
 static bool undo_for_lost_guardian(struct handler *h)
 {
     if (!h->lost || h->hurried || h->plan.only_undo || h->started_ms == 0 ||
@@ -283,7 +283,7 @@ static bool is_passed_on(const char *entry)
 }
 
 /* Get the service's environment: some of the monitor's variables, then the resource's, then
- * Holdfast's. Of two values for one name, the last one counts. */
+ * Holdfast's. If a name is set twice, the last value is used. */
 static const char *const *make_environment(struct handler *h)
 {
     const struct handler_context *c = h->context;
@@ -337,8 +337,8 @@ static void process_online(struct handler *h, const uint8_t *instructions, size_
     h->guardian = guardian_start(h->context->guardians, &h->plan, &process_guardian_events, h);
 }
 
-/* The guardian runs StopCommand by itself when the service ends, so it must know the time for that
- * beforehand. */
+/* The guardian runs StopCommand by itself when the service ends, so it must know the command's time
+ * limit in advance. */
 static void process_configured(struct handler *h)
 {
     if (h->guardian == NULL || h->plan.undo_ms == stop_timeout_ms(h))
@@ -370,8 +370,8 @@ static void process_offline(struct handler *h, const uint8_t *instructions, size
     uv_timer_stop(&h->timer);
     if (rc == 0)
         rc = proplist_value_dword(&found.value, &orderly);
-    /* The API refuses invalid instructions; one that gets here nevertheless must not cost the
-     * service its data, so stop in order. */
+    /* The API refuses invalid instructions; if one gets here anyway, stop in good order, so that
+     * the service loses no data. */
     h->misinstructed = (rc != 0 && rc != ERROR_FILE_NOT_FOUND) || orderly > 1;
     h->state = PROCESS_STOPPING;
     if (h->guardian == NULL) {

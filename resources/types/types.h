@@ -21,7 +21,7 @@ struct type_property {
     uint32_t min, max;        /* DWORD. */
     uint32_t default_dword;   /* DWORD. */
     struct measure measure;   /* DWORD. */
-    const char *default_text; /* Of SZ and MULTI_SZ. Users see it for each kind. Never NULL. */
+    const char *default_text; /* For SZ and MULTI_SZ; shown to users for all kinds. Never NULL. */
     const char *description;
 };
 
