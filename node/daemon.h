@@ -28,7 +28,8 @@
 #include "node/space.h"
 #include "resources/monitor.h"
 
-/* Exit status of the process. By it the supervisor decides whether to start the daemon again. */
+/* Exit status of the process. The supervisor uses it to decide whether to start the daemon
+ * again. */
 enum {
     EXIT_ORDERLY = 0,
     EXIT_FAILSTOP = 70,  /* Going on was unsafe: start again. */
@@ -83,8 +84,9 @@ struct daemon {
     int exit_status;
 };
 
-/* Note in the data folder which starts this daemon's stop breaks off. If it is killed before the
- * state knows of that, its successor must not begin those lives again. */
+/* Note in the data folder which starts this daemon's stop breaks off. If this daemon is killed
+ * before the state knows that they were broken off, its successor must not begin those lives
+ * again. */
 void daemon_give_up_starts(struct daemon *d);
 /* Stop this node in order, because node `id` is stopping and the remaining nodes are no majority.
  * Node `id` goes on voting until nothing runs on this node any more: see stop.c. */

@@ -1,5 +1,5 @@
-/* The daemon's callbacks for its monitor and its lease: what runs here may run only while both are
- * there. */
+/* The daemon's callbacks for its monitor and its lease: resources may run here only while this node
+ * has both. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -18,7 +18,7 @@
 
 /* Get the end of the lease as the monitor must know it. While a virtual machine is paused its clock
  * stands still (base/pause.h), so the lease ends earlier on that clock. The monitor subtracts the
- * pauses since it became ready; this function subtracts those before that. */
+ * pauses since it became ready; this function subtracts the earlier pauses. */
 static uint64_t lease_end(const struct daemon *d)
 {
     enum { LONG_PAST_MS = 1 };
@@ -28,8 +28,8 @@ static uint64_t lease_end(const struct daemon *d)
 }
 
 /* Give the monitor the lease. A monitor without a deadline enforces none, so always give it one.
- * Until a renewal of this process has been accepted, that is a deadline that is long past: a
- * monitor that holds a later one of this incarnation keeps it, and a new monitor starts nothing. */
+ * Until a renewal of this process has been accepted, the deadline is long past. A monitor that
+ * holds a later deadline for this incarnation keeps its own, and a new monitor starts nothing. */
 static void give_lease(struct daemon *d)
 {
     if (d->monitor != NULL && d->incarnation != 0)
@@ -71,8 +71,8 @@ static void on_monitor_ready(uint64_t incarnation, const struct monitor_resource
     join_when_idle(d);
 }
 
-/* Log that the lease has ended, once for all resources that the monitor ends then. Otherwise only
- * the monitor's own log would have it. */
+/* Log that the lease has ended. Log it only once, however many resources the monitor ends because
+ * of it. Without this line, only the monitor's own log would show the end of the lease. */
 static void tell_of_lapse(struct daemon *d)
 {
     enum { SAME_MS = 10000 };
@@ -143,8 +143,8 @@ static void on_monitor_gone(void *data)
     log_error("monitor", "the monitor ended, and all resources with it; starting another monitor");
     executor_on_gone(d->executor);
     /* Write the file before the next monitor starts. If this daemon then dies, its successor finds
-     * that monitor, and learns only from the file that there was another one. Only a reboot can
-     * lose the file, and a reboot also ends this node's incarnation. */
+     * that monitor, and learns only from the file that there was an earlier monitor. Only a reboot
+     * can lose the file, and a reboot also ends this node's incarnation. */
     write_lost(d);
     if (ran && monitor_was_killed(d))
         pulse_on_crash(d->pulse);

@@ -1,5 +1,5 @@
-/* The daemon's callbacks for its connections to other nodes: whom to dial where, whom to refuse,
- * and what the marks (marks.h) have to do with that. */
+/* The daemon's callbacks for its connections to other nodes: which address to dial, which nodes to
+ * refuse, and how the marks (marks.h) affect the connections. */
 #include <string.h>
 
 #include "base/log.h"
@@ -48,8 +48,8 @@ const char *daemon_refuse_peer(uint32_t id, const char *disk, void *data)
     if (cluster_departed(replica_cluster(d->replica), id, &removed) && removed)
         return "it was evicted";
     /* A node without state and log accepts only the members that it was told of when it joined. A
-     * node with a log accepts others, too: after a start its state is empty until there is a
-     * leader, and perhaps only members that joined later than this node are left. */
+     * node with a log also accepts other nodes. After a start its state is empty until there is a
+     * leader, and the only members that are left may have joined later than this node. */
     if (cluster_index(replica_cluster(d->replica)) == 0 && d->joined.count > 0 && !has_log(d) &&
         !own_id_admits(&d->joined, id, disk))
         return "it is not one of the members that let this node join";

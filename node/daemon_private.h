@@ -22,11 +22,12 @@ void daemon_recall_lost(struct daemon *d);
 
 /* Callbacks that several parts have in common. `data` is the daemon. */
 
-/* Get where to dial node `id`: HOST:PORT; NULL: not known; "": it was removed. */
+/* Get the address of node `id` as HOST:PORT. Returns NULL if it is not known, and "" if the node
+ * was removed. */
 const char *daemon_address_of(uint32_t id, void *data);
-/* Get what log lines call node `id` (replica.h). Borrowed until the next call. */
+/* Get the name of node `id` for log lines (replica.h). Borrowed until the next call. */
 const char *daemon_label_of(uint32_t id, void *data);
-/* Get why node `id` is to be refused; NULL: it is not. */
+/* Get the reason for refusing node `id`, or NULL if it is accepted. */
 const char *daemon_refuse_peer(uint32_t id, const char *disk, void *data);
 /* Note the address that a node gives. */
 void daemon_learn(uint32_t id, const char *address, void *data);
@@ -35,11 +36,12 @@ void daemon_on_reached(uint32_t id, uint64_t term, uint64_t index, void *data);
 const char *daemon_own_mark(void *data);
 const char *daemon_refuse_mark(uint32_t id, const char *mark, void *data);
 uint64_t daemon_own_origin(void *data);
-/* This node is no member any more, or its data folder has forgotten what it had acknowledged: end
- * it for good. `message` is the reason. */
+/* End this node for good. daemon_on_expelled(): the node is no longer a member.
+ * daemon_on_forgotten(): its data folder has forgotten what it had acknowledged. `message` is the
+ * reason. */
 void daemon_on_expelled(const char *message, void *data);
 void daemon_on_forgotten(const char *message, void *data);
-/* The life of this node is over: join anew once nothing of it runs. */
+/* Handle the end of this node's life: rejoin once no resource of that life runs. */
 void daemon_on_lost(void *data);
 
 #endif

@@ -215,11 +215,11 @@ static void on_command(const struct command *cmd, const struct reply *reply, voi
         api_on_command(d->api);
 }
 
-/* Begin a new incarnation if the state says that this node is leaving though this daemon does not
- * stop. This happens if a former daemon was killed during its stop, and its COMMAND_NODE_LEAVING
- * was applied after this daemon had taken over the node's incarnation. A leaving node receives no
- * groups, so it begins the new incarnation as soon as its groups have moved away. Groups that
- * cannot move are ended, as the stop would have done. */
+/* Begin a new incarnation if the state says that this node is leaving, but this daemon is not
+ * stopping. This happens if a former daemon was killed during its stop, and its
+ * COMMAND_NODE_LEAVING was applied after this daemon had taken over the node's incarnation. A
+ * leaving node receives no groups, so it begins the new incarnation as soon as its groups have
+ * moved away. Groups that cannot move are ended, as the stop would have done. */
 static void begin_anew_if_leaving(struct daemon *d)
 {
     const struct node *n = cluster_node(replica_cluster(d->replica), d->self);
@@ -306,8 +306,8 @@ static unsigned copy_holders(struct copy_holder ret[NODES_MAX], void *data)
     return count;
 }
 
-/* The state of a majority differs from this copy: end this process. The services run on, and the
- * next process renews the lease if the state on the disk is right. */
+/* End this process, because the state of a majority differs from this copy. The services run on,
+ * and the next process renews the lease if the state on the disk is right. */
 static void on_outvoted(uint64_t position, const char *message, void *data)
     __attribute__((noreturn));
 static void on_outvoted(uint64_t position, const char *message, void *data)

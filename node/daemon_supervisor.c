@@ -59,7 +59,7 @@ static pid_t start(int (*worker)(void *data), void *data)
     exit(worker(data));
 }
 
-/* Wait for a signal, at most `ms` (-1: for ever). Returns 0 if none came. */
+/* Wait at most `ms` for a signal; if `ms` is -1, wait without limit. Returns 0 if none came. */
 static int wait_signal(const sigset_t *set, int ms)
 {
     struct timespec limit = {.tv_sec = ms / 1000, .tv_nsec = (ms % 1000) * 1000000L};

@@ -8,19 +8,19 @@
 
 #include <stdbool.h>
 
-/* Run `worker(data)` in a child process, and again each time that it ends, unless it ended in good
- * order or for good (EXIT_... of daemon.h). The child is started again at once. While it keeps
- * failing within a second, or cannot be started, its starts are at least 100 ms apart, then twice
- * as long each time, up to 5 s. SIGTERM and SIGINT are passed on. The child dies with this process.
- * Returns the status with which this process must exit. */
+/* Run `worker(data)` in a child process. Restart the child at once when it ends, unless it ended in
+ * good order or for good (EXIT_... of daemon.h). If the child keeps failing within a second, or
+ * cannot be started, its starts are at least 100 ms apart. This interval doubles each time, up to 5
+ * s. SIGTERM and SIGINT are passed on. The child dies with this process. Returns the status with
+ * which this process must exit. */
 int supervise(int (*worker)(void *data), void *data);
 
-/* Have the supervisor open its log anew. SIGHUP does that, too, and the supervisor passes the
- * signal on; the daemon calls this function in case the signal came to the daemon alone. Does
+/* Make the supervisor reopen its log. The supervisor also does so on SIGHUP, and passes that signal
+ * on to the daemon. The daemon calls this function in case only the daemon got the signal. Does
  * nothing without a supervisor. */
 void supervisor_reopen_log(void);
 
-/* In the daemon: return whether this container ends when the supervisor is killed, and with it all
+/* In the daemon: return whether killing the supervisor ends this container, and with it all
  * services. */
 bool supervisor_ends_container(void);
 

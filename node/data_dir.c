@@ -218,7 +218,7 @@ void data_dir_condemn(const struct data_dir *d, const char *why)
     char *path = xasprintf("%s/diverged", d->dir);
 
     if (small_file_write(d->dir, "diverged", text) != 0) {
-        /* An empty file says enough, and may still fit on a full disk. */
+        /* An empty file is enough to condemn the folder, and may still fit on a full disk. */
         int fd = open(path, O_WRONLY | O_CREAT | O_CLOEXEC, 0644);
         if (fd >= 0)
             close(fd);

@@ -15,8 +15,8 @@
  *
  * The epoch (consensus/epoch.h) is fixed before the node takes part: when it joins, or when it is
  * the node that recovers the cluster. A node whose state is still empty must know its epoch, or it
- * could vote for a node of a former epoch. So the epoch has a file of its own. Without that file it
- * is the first epoch. */
+ * could vote for a node of a former epoch. So the epoch has a file of its own. If that file is
+ * missing, the node is in the first epoch. */
 #ifndef HOLDFAST_NODE_DATA_DIR_H
 #define HOLDFAST_NODE_DATA_DIR_H
 

@@ -1,10 +1,10 @@
 /* Lets a node start once more after its copy of the state was outvoted (node/copies.h).
  *
- * A wrong bit in memory is gone with the process, and the state on the disk is mostly right: the
- * next process reads it and compares it with the same ballots again. But the disk is wrong as well
- * if a snapshot was written from the wrong memory. So the first verdict ends the process, and is
- * noted in the file `doubted` of the data folder. A second verdict condemns the folder for good,
- * unless a majority has meanwhile confirmed the copy at that position or a later one.
+ * A wrong bit in memory is gone with the process, and the state on the disk is usually right. The
+ * next process reads that state and compares it with the same ballots again. But the disk is wrong
+ * as well if a snapshot was written from the wrong memory. So the first verdict ends the process,
+ * and is noted in the file `doubted` of the data folder. A second verdict condemns the folder for
+ * good, unless a majority has meanwhile confirmed the copy at that position or a later one.
  *
  * Blocks for as long as the disk takes, but only when there is a verdict. */
 #ifndef HOLDFAST_NODE_DOUBT_H
@@ -20,7 +20,7 @@ struct doubt {
 
 void doubt_open(struct doubt *d, const char *dir);
 /* Note a verdict at `position`. Returns whether the node may start again from its disk; false if it
- * has done so already, or the verdict cannot be noted. */
+ * has already restarted after a verdict, or if the verdict cannot be noted. */
 bool doubt_raise(struct doubt *d, uint64_t position);
 /* Forget the doubt, because the majority confirmed the copy at `position`. */
 void doubt_settle(struct doubt *d, uint64_t position);

@@ -90,8 +90,8 @@ static void hold(struct executor *x, struct local *l, bool held)
     l->held = held;
 }
 
-/* Look again at the starts in the group of `ended` that wait for a provider to end: the state may
- * give no other reason to look at them. */
+/* Look again at the resources in the group of `ended` whose start waits for a provider to end. The
+ * state may give no other reason to look at them. */
 static void look_at_held(struct executor *x, const struct resource *ended)
 {
     for (unsigned i = 0; x->held > 0 && ended != NULL && i < ended->group->resource_count; i++) {
@@ -114,8 +114,8 @@ static void reports_look(struct executor *x, const struct sent_reports *s)
 }
 
 /* The reports were applied, refused or lost: look at what the state wants now. A forwarded report
- * is answered before this copy has applied it. Until then the state would only lead to the same
- * report again, so the look waits. */
+ * is answered before this copy has applied it. Delay the look until the report is applied here: an
+ * earlier look would only send the same report again. */
 static void reports_done(uint32_t code, const struct reply *reply, void *data)
 {
     struct sent_reports *s = data;
@@ -193,8 +193,8 @@ static void on_later(uv_timer_t *timer)
 enum { NEXT_TURN_MS = 1 };
 
 /* Send reports and go on with looks at the end of this turn of the loop. The monitor reports each
- * resource by itself, and those of a group within one turn. One command with all of them costs the
- * nodes little more than one with a single report. */
+ * resource separately, but reports all resources of a group within one turn. One command with all
+ * these reports costs the nodes little more than a command with a single report. */
 void executor_act_later(struct executor *x)
 {
     if ((x->queued > 0 || executor_has_looks(x)) && !x->closing &&
@@ -235,10 +235,10 @@ static enum report_event failure_event(const struct local *l)
 }
 
 /* Return whether `r` needs a provider that is ending, or has ended without the state knowing it
- * yet. When a lease has ended, the monitor ends all that runs here, each in its time. A resource
- * that ends fast may be told to start again while a slow provider is still ending, or while the
- * report of the provider's end is on its way. That start would fail, and the failure would
- * count. */
+ * yet. When a lease has ended, the monitor ends all that runs here, and each resource takes its own
+ * time. A resource that ends fast may be told to start again while a slow provider is still ending,
+ * or while the report of the provider's end is on its way. That start would fail, and the failure
+ * would count. */
 static bool provider_is_ending(const struct executor *x, const struct resource *r)
 {
     bool there[PROVIDERS_MAX], any = false;
@@ -264,8 +264,8 @@ static void order_or_hold(struct executor *x, struct local *l, const struct reso
 
 static void while_online_pending(struct executor *x, struct local *l, const struct resource *r)
 {
-    /* Do not start a life again that ended with its monitor. A report that it has failed may be on
-     * its way, and tells the cluster that nothing of it runs. */
+    /* Do not start a life again that ended with its monitor. A report that the life has failed may
+     * be on its way. That report tells the cluster that nothing of the resource runs. */
     if (l->lost >= r->operation ||
         (x->lost_by_former >= r->operation && l->operation != r->operation)) {
         report(x, l, REPORT_FAILED, ERROR_RESOURCE_NOT_ONLINE, "its monitor ended", r->operation);
@@ -293,7 +293,8 @@ static void while_offline_pending(struct executor *x, struct local *l, const str
 {
     if (r->terminate && local_runs(l) && l->state != MONITOR_TERMINATING) {
         /* End the resource, whatever life it is in. The order to take it offline then finds nothing
-         * to do. It is still needed: the monitor reports the end under the number of that order. */
+         * to do. That order is still needed: the monitor reports the end under the number of that
+         * order. */
         monitor_terminate(x->monitor, r->id);
         return;
     }
@@ -310,9 +311,9 @@ static void while_offline_pending(struct executor *x, struct local *l, const str
         monitor_fail(x->monitor, r->id, r->operation);
 }
 
-/* Report an embedded failure (something within the running resource failed), or its end. Do so
- * once: the policy may do nothing about it, and then the state goes on to differ from what the
- * monitor says. */
+/* Report an embedded failure (something within the running resource failed), or its end. Report it
+ * only once: the policy may do nothing about it, and then the state continues to differ from what
+ * the monitor says. */
 static void report_embedded(struct executor *x, struct local *l, const struct resource *r)
 {
     bool failed = l->embedded_failure;
@@ -350,7 +351,7 @@ static void while_online(struct executor *x, struct local *l, const struct resou
         report_embedded(x, l, r);
 }
 
-/* Report a change of the resource's lock: a resource may lock itself also while it is pending. */
+/* Report a change of the resource's lock: a resource may lock itself even while it is pending. */
 static void report_lock(struct executor *x, struct local *l, const struct resource *r)
 {
     if (l->operation == r->operation && local_runs(l) && l->locked != r->locked)
@@ -359,8 +360,8 @@ static void report_lock(struct executor *x, struct local *l, const struct resour
 
 /* End resource `id` if a former daemon died while it took the resource offline without the cluster
  * (executor_wind_down()). The life of that stop has a higher number than any order of the cluster,
- * so the monitor refuses such orders until that life has ended and is forgotten. Returns true until
- * then. */
+ * so the monitor refuses such orders until that life has ended and is forgotten. Returns true as
+ * long as the monitor has that life. */
 static bool end_wind_down_life(struct executor *x, uint64_t id)
 {
     const struct local *l = executor_local(x, id);
@@ -472,7 +473,7 @@ void executor_on_changed(struct executor *x, const struct monitor_resource *reso
     executor_act_later(x);
 }
 
-/* The monitor is gone, and all that it ran with it: a resource without a local does not run.
+/* The monitor is gone, and so is everything that it ran. A resource without a local does not run.
  * executor_look_at() reports that once there is a monitor again. */
 void executor_on_gone(struct executor *x)
 {
@@ -516,7 +517,7 @@ void executor_set_lost(struct executor *x, uint64_t life)
 
 void executor_set_incarnation(struct executor *x, uint64_t incarnation)
 {
-    send_reports(x); /* They are of the former incarnation. */
+    send_reports(x); /* The queued reports belong to the former incarnation. */
     x->incarnation = incarnation;
     if (incarnation != 0)
         executor_look_at_all(x);
@@ -533,8 +534,9 @@ void executor_terminate_all(struct executor *x)
         monitor_terminate(x->monitor, l->id);
 }
 
-/* This is called after each change while thousands of resources end. So begin the search with the
- * resource that ran at the last call: resources that have ended are then passed only once. */
+/* The daemon calls this function after each change, even while thousands of resources end. So begin
+ * the search with the resource that ran at the last call: resources that have ended are then
+ * skipped only once. */
 bool executor_is_idle(struct executor *x)
 {
     const struct local *last = executor_local(x, x->running), *l;

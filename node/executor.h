@@ -36,16 +36,16 @@ void executor_on_changed(struct executor *x, const struct monitor_resource *reso
 void executor_on_gone(struct executor *x);
 void executor_on_stranded(struct executor *x);
 
-/* This node is a member with `incarnation`; 0: it is no member. Then nothing is started or
- * reported, and what runs goes on. */
+/* Set the incarnation with which this node is a member. 0 means that it is not a member: the
+ * executor then starts and reports nothing, and running resources keep running. */
 void executor_set_incarnation(struct executor *x, uint64_t incarnation);
 /* Get the newest life that ended because its monitor died; 0: none did.
  *
  * Invariant: a life begins at most once, also when monitor and daemon die one after the other. The
  * dead daemon's report that a life failed may still be on its way, and tells the cluster that
- * nothing of the resource runs. So that must stay true: the daemon writes this number to a file
- * before it starts another monitor. Its successor starts no life up to that number, but reports it
- * as failed, unless the new monitor has it. */
+ * nothing of the resource runs. That report must stay true, so the daemon writes this number to a
+ * file before it starts another monitor. Its successor starts no life up to that number. It reports
+ * such a life as failed, unless the new monitor has the life. */
 uint64_t executor_lost(const struct executor *x);
 /* Set the number that a former daemon has written to the file. */
 void executor_set_lost(struct executor *x, uint64_t life);
@@ -54,7 +54,7 @@ void executor_set_lost(struct executor *x, uint64_t life);
 bool executor_give_up_starts(struct executor *x);
 /* A command was applied: look at what it has changed. */
 void executor_on_command(struct executor *x);
-/* Look at all resources, as after the whole state was replaced. */
+/* Look at all resources, for example after the whole state was replaced. */
 void executor_look_at_all(struct executor *x);
 
 /* End everything that the monitor runs; executor_is_idle() tells when that is done. */

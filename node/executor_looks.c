@@ -6,9 +6,8 @@
  * each turn of the loop makes a limited number of looks, in the order in which the resources
  * changed.
  *
- * Invariant: a look that comes later than the change, or twice, does no harm, since it compares
- * what is wanted at that time with what is. Resources that change meanwhile go to the end of the
- * queue. */
+ * Invariant: a late or repeated look does no harm, since it compares the wanted and the actual
+ * state at the time of the look. Resources that change meanwhile go to the end of the queue. */
 #include <stdlib.h>
 
 #include "base/memory.h"
@@ -101,8 +100,8 @@ static void look_at_groups_later(struct executor *x, uint64_t ids[], unsigned co
 
 void executor_on_command(struct executor *x)
 {
-    /* If looks still wait, this turn of the loop has made its share already: one entry of the log
-     * may have hundreds of commands. */
+    /* If looks still wait, this turn of the loop has already made its share of looks. One entry of
+     * the log may have hundreds of commands. */
     bool behind = executor_has_looks(x);
     const struct cluster *c = executor_state(x);
     unsigned group_count = 0, room = 0;

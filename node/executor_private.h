@@ -105,13 +105,13 @@ void executor_go_on_looking(struct executor *x);
 /* Order the monitor to start `r`, or to take it offline, in the life that the state gives it. */
 void executor_order_online(struct executor *x, struct local *l, const struct resource *r);
 void executor_order_offline(struct executor *x, struct local *l, const struct resource *r);
-/* Give the monitor the properties of `r`, which may run, if it does not have the present
- * StopTimeout. */
+/* If the monitor does not have the present StopTimeout of `r`, give it the properties of `r`. Call
+ * this for a resource that may be running. */
 void executor_tell_stop_timeout(struct executor *x, struct local *l, const struct resource *r);
 /* While winding down, take offline every resource that no running one depends on. */
 void executor_wind_down_step(struct executor *x);
-/* As executor_wind_down_step(), if only `id` has changed: look at its group only, since `id` may
- * have been the last resource that depended on another one. */
+/* Like executor_wind_down_step(), but look only at the group of `id`, the only resource that has
+ * changed. `id` may have been the last resource that depended on another one in that group. */
 void executor_wind_down_after(struct executor *x, uint64_t id);
 
 #endif

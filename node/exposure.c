@@ -36,8 +36,8 @@ struct exposure {
     struct said said[NODES_MAX + 1]; /* In no order. */
 };
 
-/* Get the entry of node `id`. A new node takes a free entry, or else that of the node with the
- * lowest id among those that are not members: ids rise, so that node has been gone the longest. */
+/* Get the entry of node `id`. A new node takes a free entry. If none is free, it takes the entry of
+ * the non-member with the lowest id: ids rise, so that node has been gone the longest. */
 static struct said *find(struct exposure *e, uint32_t id)
 {
     const struct cluster *c = replica_cluster(e->replica);

@@ -1,8 +1,8 @@
-/* Remarks of nodes about themselves, for people: whether their services would run on if every
- * process of Holdfast there were killed at once (resources/run/pid_namespace.h), whether the
- * monitor is older than the daemon, since an upgrade replaced only the daemon, and what keeps a
- * node from coming up or from its work. No decision depends on the remarks, so they are not part of
- * the state.
+/* Remarks of nodes about themselves, for people. A node tells three things. First, whether its
+ * services would run on if all its Holdfast processes were killed at once
+ * (resources/run/pid_namespace.h). Second, whether its monitor is older than its daemon, because an
+ * upgrade replaced only the daemon. Third, what keeps it from coming up or from working. No
+ * decision depends on the remarks, so they are not part of the state.
  *
  *   peer.exposed  {incarnation, text, old_monitor, trouble}   notification to each other node;
  *                                                             "" in `text`: services do not run on,
@@ -31,11 +31,12 @@ struct exposure *exposure_open(uv_loop_t *loop, struct replica *replica, struct 
  * what to do about it; NULL: they would not. */
 void exposure_set(struct exposure *e, const char *text, bool old_monitor);
 /* Set what keeps this node from its work, or soon will, and what to do about it; NULL: nothing of
- * this kind. Of several kinds, the first is told. */
+ * this kind. If there are troubles of several kinds, the other nodes are told only the first
+ * kind. */
 enum trouble_kind { TROUBLE_DISK, TROUBLE_MEMBERSHIP, TROUBLE_KINDS };
 void exposure_set_trouble(struct exposure *e, enum trouble_kind kind, const char *text);
-/* There is a new connection to node `id`: tell it all again. It may have been started again, and
- * have forgotten what it was told. */
+/* Send all remarks to node `id` again, because there is a new connection to it. That node may have
+ * restarted and forgotten them. */
 void exposure_on_connected(struct exposure *e, uint32_t id);
 /* Node `id` has sent peer.exposed. */
 void exposure_on_remarks(struct exposure *e, uint32_t id, const struct value *params);

@@ -29,8 +29,8 @@ enum {
     POLL_US = 5000,
 };
 
-/* Take the lock file `name`. Returns a descriptor to close, or -1: another process has the lock, or
- * errno is ENOENT and the file was never made. */
+/* Take the lock file `name`. Returns a descriptor to close. Returns -1 if another process has the
+ * lock, or if the file was never made (errno is then ENOENT). */
 static int take_lock(const struct config *config, const char *name)
 {
     char *path = xasprintf("%s/%s", config->data_dir, name);

@@ -123,8 +123,8 @@ static const struct node *node_of(const struct job *j)
     return cluster_node(replica_cluster(j->fence->replica), j->node);
 }
 
-/* Get the job of node `id`. A new job takes a free entry, or that of a node that is no longer a
- * member if no callback for it is due. NULL: there is no such entry. */
+/* Get the job of node `id`. A new job takes a free entry, or the entry of a former member for which
+ * no callback is pending. Returns NULL if there is no such entry. */
 static struct job *job_of(struct fence *f, uint32_t id)
 {
     struct job *place = NULL;
@@ -227,9 +227,9 @@ static bool is_wanted(const struct job *j, const struct node *n)
     return n->fencing.state == FENCING_UNDER_WAY && n->fencing.attempt == j->attempt;
 }
 
-/* Note since when this node has been able to hear the others. Only silence since then counts: while
- * there was no leader, or this daemon stood still, no node could be heard, and all of them would be
- * switched off. */
+/* Note since when this node has been able to hear the others. Only silence since then counts. While
+ * there was no leader, or this daemon stood still, no node could be heard. If that time counted,
+ * all nodes would be switched off. */
 static void keep_listening(struct fence *f)
 {
     uint64_t now = clock_boot_ms();
@@ -307,8 +307,8 @@ static bool waits_for_votes(struct job *j, const struct node *n)
            now - j->waits_since_ms < ANSWER_MS_MAX;
 }
 
-/* Begin the next attempt, unless the others would have no majority without `n`: then they could
- * neither record that it is off nor switch it on again. */
+/* Begin the next attempt, unless the other voters would have no majority without `n`. Without a
+ * majority they could neither record that it is off nor switch it on again. */
 static void attempt_or_give_up(struct job *j, const struct node *n)
 {
     bool needed = members_cannot_lose(j->fence->members, n->id, j->waits_since_ms);
@@ -323,8 +323,8 @@ static void attempt_or_give_up(struct job *j, const struct node *n)
     propose_result(j, n, FENCE_RESULT_FAILED, "without its vote the others would be no majority");
 }
 
-/* Return whether this node may fence `n`. No node fences itself, and an evicted node fences none,
- * though it may have to go on leading. */
+/* Return whether this node may fence `n`. No node fences itself. An evicted node does not fence any
+ * node, though it may have to go on leading. */
 static bool may_fence(const struct fence *f, const struct node *n)
 {
     return n->id != f->self && cluster_node(replica_cluster(f->replica), f->self) != NULL;

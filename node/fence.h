@@ -1,19 +1,19 @@
 /* Switches off lost nodes, by their fence devices, while this node leads.
  *
  * The state says what is to be done (groupmgr/rules/fencing.c), so a new leader goes on where the
- * former one stopped. Each attempt begins with a committed FENCE_ATTEMPT, which a deposed leader
- * cannot get. From then on NODE_UP is refused, so the node cannot come back before the agent
+ * former one stopped. Each attempt begins with a committed FENCE_ATTEMPT; a deposed leader cannot
+ * commit one. After that command NODE_UP is refused, so the node cannot come back before the agent
  * starts. A deposed leader kills the agents that it runs.
  *
- * This node never switches itself off. If it is to be fenced, it hands leadership on; so does a
- * leader that was evicted. If no other node can lead, the fencing has failed, and groups wait for
- * the lease to end. If the majority needs the vote of the node that is to be fenced, a standby gets
- * that vote first (voters.h, 2). If that is impossible, the fencing has failed, too.
+ * This node never switches itself off. If it must be fenced, it hands leadership on. A leader that
+ * was evicted also hands leadership on. If no other node can lead, the fencing has failed, and
+ * groups wait for the lease to end. If the majority needs the vote of the node to be fenced, a
+ * standby gets that vote first (voters.h, 2). If that is impossible, the fencing has failed, too.
  *
  * Invariant: no attempt begins that would cost the majority, since only a majority can record that
  * the node is off, let its groups go, and have it switched on again.
  *
- * Agents are children of the daemon that are started and read without blocking
+ * Agents are child processes. The daemon starts them and reads their output without blocking
  * (resources/run/fence_agent.h); nothing here blocks. Loop thread. */
 #ifndef HOLDFAST_NODE_FENCE_H
 #define HOLDFAST_NODE_FENCE_H

@@ -57,7 +57,8 @@ static bool is_being_asked(const struct fence_agents *a, const char *name)
     return q != NULL;
 }
 
-/* Note the answer of an agent; `text` NULL: it gave none, and its last answer stays in force. */
+/* Note the answer of an agent. If `text` is NULL, the agent gave no answer, and its last answer
+ * stays in force. */
 static const struct agent *agent_note(struct fence_agents *a, const char *name, const char *text)
 {
     struct agent *g = agent_find(a, name);
@@ -146,7 +147,7 @@ static int is_agent(const struct dirent *entry)
     return strncmp(entry->d_name, "fence_", 6) == 0;
 }
 
-/* List the installed agents. Returns how many; below 1: none. */
+/* List the installed agents. Returns their number, or a value below 1 if there are none. */
 static int agents_scan(struct dirent ***ret)
 {
     *ret = NULL;

@@ -26,8 +26,9 @@ void fence_agents_free(struct fence_agents *a); /* Call it once the loop has run
 /* Ask the agent of `d`, unless its answer is known or another agent is being asked. */
 void fence_agents_learn(struct fence_agents *a, const struct fence_device *d);
 
-/* Get how long one call of the agent of `d` for `action` may take, in ms: the FenceTimeout of `d`,
- * or what the agent says, with its `parameters`. 0: the agent is being asked; look again soon. */
+/* Get how long one call of the agent of `d` for `action` may take, in ms. The time is the
+ * FenceTimeout of `d` if that is set, or else what the agent says for these `parameters`. Returns 0
+ * while the agent is being asked: call again soon. */
 unsigned fence_agents_call_ms(struct fence_agents *a, const struct fence_device *d,
                               const char *action, const struct fence_parameter *parameters,
                               unsigned count);

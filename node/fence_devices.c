@@ -49,7 +49,7 @@ static void on_timer(uv_timer_t *timer)
     step_begin(timer->data);
 }
 
-/* Begin the step that is due, with the next device or the same one again, after `ms`. */
+/* Begin the next step after `ms`. The step uses the next device, or the same one again. */
 static void step_later(struct fence_devices *w, unsigned ms)
 {
     uv_timer_start(&w->timer, on_timer, ms, 0);
@@ -122,7 +122,7 @@ static void on_agent_done(enum fence_outcome outcome, const char *text, void *da
                  w->steps[w->at].item.device, w->plan.kind == FENCE_DEVICES_OFF ? "off" : "on");
         next_device(w);
     } else {
-        /* Also for a device whose agent said "done", but whose status has not changed. */
+        /* The step also fails if the agent said "done", but the device's status has not changed. */
         step_failed(w,
                     outcome == FENCE_DONE  ? "it is still on"
                     : outcome == FENCE_OFF ? "it is off"

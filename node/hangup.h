@@ -5,8 +5,8 @@
 
 struct daemon;
 
-/* Begin and end handling SIGHUP. Before and after that main.c handles the signal, and the log is
- * opened anew when its next line is written. */
+/* hangup_open() begins handling SIGHUP, and hangup_close() ends it. Outside that time main.c
+ * handles the signal, and the log is reopened when its next line is written. */
 void hangup_open(struct daemon *d);
 void hangup_close(struct daemon *d);
 

@@ -1,7 +1,7 @@
 /* Finds out why this node's lease lapsed, that is, ended without a renewal.
  *
- * All time since the last accepted renewal is booked to the cause that stood in the way of the next
- * one at that moment. The cause with the most time is the verdict. This node tells it to the
+ * Each moment since the last accepted renewal is booked to the cause that prevented the next
+ * renewal at that moment. The cause with the most time is the verdict. This node tells it to the
  * cluster when it joins again (COMMAND_NODE_UP), since no other node can tell a cut network from a
  * frozen machine. No decision depends on it. Loop thread. */
 #ifndef HOLDFAST_NODE_LAPSE_H
@@ -20,9 +20,9 @@ struct lapse_meter {
 };
 
 /* Book the time since the last tick to `situation`, the cause that stands in the way now. Call it
- * at least every `period_ms`, and before the verdict. If a tick comes late, the delay is booked to
- * this process's own work if it used the processor for half of that time, else to a frozen
- * process. */
+ * at least every `period_ms`, and before the verdict. If a tick comes late and this process used
+ * the processor for at least half of the delay, the delay is booked as CAUSE_LAPSE_BUSY. Any other
+ * late tick is booked as CAUSE_LAPSE_FROZEN. */
 void lapse_tick(struct lapse_meter *m, uint64_t now_ms, uint64_t cpu_ms, unsigned period_ms,
                 enum cause situation);
 /* Begin anew, because a renewal was accepted. */

@@ -18,8 +18,8 @@ static void propose_pulse(struct pulse *p);
 
 /* Return whether `r` is a late renewal, which must not wait for the next regular pulse. The asking
  * node's own clock decides: a renewal's number is the boot time at which it was sent, and the state
- * has the number of the last one accepted. The time at which this leader applied that renewal would
- * not do: a leader that has just started has applied every node's last renewal a moment ago. */
+ * has the number of the last one accepted. Do not use the time at which this leader applied that
+ * renewal: a leader that has just started has applied every node's last renewal a moment ago. */
 static bool is_late(const struct pulse *p, const struct renewal *r)
 {
     const struct node *n = cluster_node(pulse_state(p), r->node);
@@ -29,7 +29,7 @@ static bool is_late(const struct pulse *p, const struct renewal *r)
     if (n != NULL && n->life.lease_ms != 0 && n->life.lease_ms / 4 < late_ms)
         late_ms = n->life.lease_ms / 4;
 
-    /* This copy does not know the node's incarnation yet: it is behind the log, as after a
+    /* This copy does not know the node's incarnation yet: it is behind the log, for example after a
      * start. */
     if (n == NULL || n->incarnation < r->incarnation)
         return true;
@@ -132,8 +132,8 @@ static void propose_pulse(struct pulse *p)
         return; /* Gathered renewals are kept. */
     /* Propose one pulse at a time, so that pulses do not queue up on a slow disk. Renewals that are
      * gathered meanwhile go with the next pulse, at once if one of them is late: see tick_done(). A
-     * leader that is catching up does not wait: the others apply a pulse, and have their leases,
-     * long before it does. */
+     * leader that is catching up does not wait for its last pulse: the other nodes apply a pulse,
+     * and have their leases, long before this leader applies it. */
     if (p->tick_under_way && !consensus_is_catching_up(p->consensus))
         return;
     for (unsigned i = 0; i < p->gathered_count; i++)
@@ -190,10 +190,11 @@ static bool is_gathered(const struct pulse *p, const struct node *n)
 
 static void on_death(uv_timer_t *timer);
 
-/* Note since when this leader has been able to hear the others. Only silence since then counts:
- * while there was no leader, or this daemon stood still, no node could be heard, and all would be
- * declared down. The same holds while this leader hands over the lead, which may fail: it cannot
- * put renewals into the log then. */
+/* Note since when this leader has been able to hear the others. Only silence since then counts.
+ * While there was no leader, or this daemon stood still, no node could be heard. If that time
+ * counted, all nodes would be declared down. The time of a handover of the lead does not count
+ * either: this leader cannot put renewals into the log during a handover, and the handover may
+ * fail. */
 static void keep_listening(struct pulse *p, uint64_t now)
 {
     uint64_t gap_ms = 2 * (uint64_t)p->config.config->timing.pulse_ms;
@@ -219,8 +220,8 @@ static uint64_t death_due_ms(const struct pulse *p, const struct node *n, const 
 }
 
 /* Declare nodes down that were silent for the length of their lease. Leases often end shortly after
- * a pulse. So do not wait for the next pulse: if a lease ends before that, set a timer to its
- * end. */
+ * a pulse. So do not wait for the next pulse: if a lease ends before that pulse, set a timer to the
+ * end of the lease. */
 static void propose_deaths(struct pulse *p, uint64_t now)
 {
     uint64_t wait_ms = p->config.config->timing.pulse_ms;
@@ -264,11 +265,12 @@ static void ended_done(uint32_t code, const struct reply *reply, void *data)
         p->members[i].ended_proposed = false;
 }
 
-/* Report for how long nodes have been down, for groups that wait until what ran there has certainly
- * ended (groupmgr/rules/terminate_budget.c). When this node applied the death of another one, that
- * node's lease had ended on that node's own clock. The time since then on this node's clock, less
- * the drift between clocks, has passed on the other clock, too. The report may come up to a pulse
- * late, which matters little for waits of seconds. */
+/* Report for how long nodes have been down, for groups that wait until their resources on such a
+ * node have certainly ended (groupmgr/rules/terminate_budget.c). When this node applied the death
+ * of another node, the lease of the dead node had already ended on the dead node's own clock. Take
+ * the time since then on this node's clock, and subtract the drift between clocks: at least that
+ * much time has passed on the other clock, too. The report may come up to a pulse late, which
+ * matters little for waits of seconds. */
 static void propose_endings(struct pulse *p, uint64_t now)
 {
     for (const struct node *n = cluster_next_node(pulse_state(p), NULL); n != NULL;
@@ -299,8 +301,9 @@ static void init_done(uint32_t code, const struct reply *reply, void *data)
     (void)data;
 }
 
-/* Return whether the state has the cluster's name. From CLUSTER_RENAME_LEVEL on it must be the one
- * in the file, which is the same on all nodes that speak to this one. */
+/* Return whether the state has the cluster's name. At CLUSTER_RENAME_LEVEL or above, the name must
+ * be the one in the configuration file. All nodes that speak to this node have that same name in
+ * their files. */
 static bool is_named(const struct pulse *p)
 {
     const char *name = cluster_name(pulse_state(p));
@@ -311,7 +314,7 @@ static bool is_named(const struct pulse *p)
 
 /* Propose the cluster's name and level, before anything else that this leader proposes: earlier
  * commands would be applied at the first functional level, for a cluster without a name. If the log
- * has this command already and it is only not applied yet, the new one is refused. */
+ * already has such a command that is not applied yet, the new command is refused. */
 void lead_begin(struct pulse *p)
 {
     struct command cmd = {.kind = COMMAND_CLUSTER_INIT,

@@ -1,13 +1,13 @@
-/* Decides how long leases last: those of this node, and those that this node waits for as the
- * leader.
+/* Decides how long leases last: this node's own leases, and the leases of other nodes, whose end it
+ * waits for as the leader.
  *
- * From functional level 3 on, the replicated state holds the lease length of each life, which is
- * one incarnation of a node (groupmgr/commands/former_life.c). For a life that began below that
- * level, the node reports the length once, by NODE_LIFE. Invariant: no lease that this life has
- * then, or gets later, is longer than the reported length. So a node reports the longest lease that
- * it was given, and from then on takes none that is longer. A daemon that continues the life of a
- * former one does not know the former one's leases, which may have been given by another lease_ms:
- * it reports only after any such lease has run out.
+ * At functional level 3 or above, the replicated state holds the lease length of each life, which
+ * is one incarnation of a node (groupmgr/commands/former_life.c). For a life that began below that
+ * level, the node reports the length once, by NODE_LIFE. Invariant: no lease that this life has at
+ * the time of the report, or gets later, is longer than the reported length. So a node reports the
+ * longest lease that it was given, and from then on takes none that is longer. A daemon that
+ * continues the life of a former daemon does not know that daemon's leases, which may be based on
+ * another lease_ms. So it reports the length only after any such lease has run out.
  *
  * Below level 3 the state has no place for a length, and each node goes by its own file. Nodes
  * whose files differ refuse each other, but still vote and lead. So each node heeds the lengths
@@ -33,9 +33,10 @@ static unsigned place_of(const struct pulse *p, uint32_t node)
     return i;
 }
 
-/* Get the place of `node`, or a place that it may take: a free one, else that of the node that was
- * heard least recently among those that are no longer members. There are such nodes because every
- * node that joins has a new id. NODES_MAX: members have all places, and `node` is not a member. */
+/* Get the place of `node`, or a place that it may take. Prefer a free place; otherwise take the
+ * place of the former member that was heard least recently. Former members pile up here because
+ * every node that joins has a new id. Returns NODES_MAX if members have all places and `node` is
+ * not a member. */
 static unsigned place_for(const struct pulse *p, uint32_t node)
 {
     unsigned place = place_of(p, node);
@@ -61,10 +62,10 @@ void pulse_on_hello(struct pulse *p, uint32_t node, uint32_t lease_ms)
     struct told_lease *t = &p->told_leases[place];
     bool differs = lease_ms != p->config.config->timing.lease_ms &&
                    cluster_level(pulse_state(p)) < LIFE_FACTS_LEVEL;
-    /* Connect to the node, so that it gets a peer.hello with the lease length of this one. It must
-     * know that length before it may have to wait for a lease of this node. This matters if this
-     * node leads: a leader calls no other node by itself, and a lease that it already has cannot be
-     * made shorter. */
+    /* Connect to the node, so that it gets a peer.hello with the lease length of this one. The
+     * other node may later have to wait for a lease of this node, and must know the length by then.
+     * This matters if this node leads: a leader does not otherwise call other nodes, and a lease
+     * that it already has cannot be made shorter. */
     if (differs && p->peers != NULL)
         (void)peers_get(p->peers, node);
     if (t->node != node)
@@ -178,8 +179,9 @@ static void life_said(uint32_t code, const struct reply *reply, void *data)
     p->life_under_way = false;
 }
 
-/* Log which nodes have another lease length in their file. From LIFE_FACTS_LEVEL on each node may
- * have its own, so log nothing before this node has the state, which holds the functional level. */
+/* Log which nodes have another lease length in their file. At LIFE_FACTS_LEVEL or above each node
+ * may have its own length. So log nothing until this node has the state, which tells the functional
+ * level. */
 static void warn_of_lengths(struct pulse *p)
 {
     uint32_t file_ms = p->config.config->timing.lease_ms;

@@ -1,13 +1,13 @@
-/* Asks the leader to tell which renewals were accepted, for a node whose log waits for its disk:
- * node/pulse.h. */
+/* Asks the leader to tell which renewals were accepted. A node needs this while its log waits for
+ * its disk: see node/pulse.h. */
 #include "base/clock.h"
 #include "base/value.h"
 #include "node/pulse_private.h"
 
-/* Flags for a node that does not see its renewals in its log. A healthy node sees each renewal
- * there before it sends the next one. A node is behind (RENEWAL_BEHIND) only if for a whole lease
- * it has not applied a position that the present leader told it of. Entries that it was not told of
- * may only be slow to come, as after an election. */
+/* Get the flags for a node that does not see its renewals in its log. A healthy node sees each
+ * renewal there before it sends the next one. A node is behind (RENEWAL_BEHIND) only if the present
+ * leader told it a position, and it has not applied that position for a whole lease. Other entries
+ * may just be slow to arrive, for example after an election. */
 static uint32_t told_by_others(struct pulse *p, uint64_t now)
 {
     unsigned patience_ms = p->config.config->timing.pulse_ms * 5 / 2;
@@ -20,9 +20,10 @@ static uint32_t told_by_others(struct pulse *p, uint64_t now)
     return now - p->seen_ms >= patience_ms ? RENEWAL_TELL : 0;
 }
 
-/* A node whose log has waited for its disk for a whole lease is behind, too, even if its state is
- * not: a leader applies what the others have written, and a node that has just handed over the lead
- * has not been told of any position. What a service needs may be on the same disk. */
+/* A node also counts as behind if its log has waited for its disk for a whole lease, even if its
+ * state is current. The state does not show the wait in two cases: a leader applies what the others
+ * have written, and a node that has just handed over the lead has not been told of any position.
+ * The wait matters because a service may need the same disk. */
 uint32_t renewal_flags_now(struct pulse *p, uint64_t now)
 {
     uint32_t waits = consensus_writing_ms(p->consensus) >= pulse_lease_ms(p) ? RENEWAL_BEHIND : 0;

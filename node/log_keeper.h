@@ -6,13 +6,13 @@
  * anew under its name (resources/run/log_owner.h), may have to be removed.
  *
  * Invariant: no log of a resource that exists is removed. This copy of the state may be old, above
- * all after a start, so a barrier comes first (relay_read()); then the copy has all that was
- * committed before. A thread removes the files, since the disk may hang, and a resource of the same
- * name may be created meanwhile. So the thread first takes the lock of the folder, without which no
- * service here gets its log, and only then the loop judges which resources are missing. A missing
- * resource has not been started here by then, since the same loop orders each start, after it has
- * applied the command that creates the resource. If it is started later, it waits for the lock, and
- * gets a new log. Loop thread. */
+ * all after a start, so a barrier comes first (relay_read()). After the barrier the copy has all
+ * that was committed before it. A thread removes the files, since the disk may hang. Meanwhile a
+ * resource of the same name may be created. So the thread first takes the lock of the folder; no
+ * service here gets its log without that lock. The loop judges which resources are missing only
+ * after that. A missing resource cannot have been started here yet: the same loop orders each
+ * start, and does so only after it has applied the command that creates the resource. If the
+ * resource is started later, it waits for the lock, and gets a new log. Loop thread. */
 #ifndef HOLDFAST_NODE_LOG_KEEPER_H
 #define HOLDFAST_NODE_LOG_KEEPER_H
 

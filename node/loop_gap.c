@@ -90,7 +90,7 @@ static void on_turn(uv_prepare_t *turn)
     if (now - g->use.at_ns >= MEASURED_NS) {
         struct gap gap = measure(g, passed > slept ? passed - slept : 0, now);
 
-        if (g->polled_ns != 0) { /* Not at the start: no call waited yet. */
+        if (g->polled_ns != 0) { /* Skip the stretch before the first poll: no call was waiting. */
             keep_longer(&g->longest, gap);
             keep_longer(&g->slots[g->slot % GAP_SLOTS], gap);
         }

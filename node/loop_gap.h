@@ -1,11 +1,11 @@
 /* Measures for how long the daemon's loop did not listen: the longest stretch of work between two
  * polls.
  *
- * Leases are renewed and elections held on the loop, so nothing may keep it for long (goal: 50 ms
- * of work, whatever the size of the state). Each stretch is recorded with the work that took most
- * of it, as far as that was noted, and with the time in which this thread waited for a processor.
- * This reads the clock twice in each turn of the loop and once for each note, and makes at most two
- * system calls a millisecond. Loop thread. */
+ * Leases are renewed and elections held on the loop, so nothing may keep it busy for long (goal: 50
+ * ms of work, whatever the size of the state). The record of a stretch names the noted work that
+ * took most of it, and says how long this thread waited for a processor. Measuring reads the clock
+ * twice in each turn of the loop and once for each note, and makes at most two system calls a
+ * millisecond. Loop thread. */
 #ifndef HOLDFAST_NODE_LOOP_GAP_H
 #define HOLDFAST_NODE_LOOP_GAP_H
 
@@ -48,7 +48,8 @@ void loop_gap_close(struct loop_gap *g);
 /* Note that `work` begins; it lasts until the next note or the end of the turn. */
 void loop_gap_note(struct loop_gap *g, const char *work);
 
-/* Get the longest stretch since the start, and that of about the last minute. */
+/* loop_gap_longest() gets the longest stretch since the start. loop_gap_recent() gets the longest
+ * stretch of about the last minute. */
 struct gap loop_gap_longest(const struct loop_gap *g);
 struct gap loop_gap_recent(const struct loop_gap *g);
 

@@ -4,8 +4,8 @@
  * machine: no single id will do. Copies of a virtual machine often have the same machine-id. The
  * firmware's id is the same on all boards of some makers, and only root can read it. A container
  * has its host's firmware and its image's machine-id. So the digest covers all of these and the
- * hardware addresses of the network cards: any difference makes another machine. The machine-id
- * alone proves nothing: `machine` is then 0.
+ * hardware addresses of the network cards: any difference counts as another machine. The machine-id
+ * alone proves nothing: if there is no other id, `machine` is 0.
  *
  * boot: the kernel's boot_id, which containers share with their host.
  *
@@ -63,8 +63,8 @@ static uint64_t unknown(void)
 #define RANDOM_ADDRESS "1"
 
 /* Read the hardware address of a network card. Returns false if `card` is not hardware, or has a
- * random address, which is another one after each boot: virtual functions often do. A card in a
- * bond has the address of the bond, so its permanent address comes first. */
+ * random address. A random address changes with each boot; virtual functions often have one. A card
+ * in a bond has the address of the bond, so try its permanent address first. */
 static bool card_address(const char *root, const char *card, char ret[TEXT_BYTES])
 {
     static const char *const files[] = {"bonding_slave/perm_hwaddr", "address"};

@@ -38,9 +38,9 @@ char *mark_fault(const struct mark_record *known, const struct mark_claim *claim
 
 /* Get how many other voters must agree before this node's raft is released. A majority of the
  * voters, this node included, knows each start that was released, and each entry that this node
- * acknowledged. But voters may have been removed since a copy of the folder was made. Example: of
- * the voters N, A, B and C, A was removed, and N went on with B; A and C know nothing of that. So a
- * node N on a copy needs all others. */
+ * acknowledged. But voters may have been removed since a copy of the folder was made. Example: the
+ * voters were N, A, B and C. Then A was removed, and N went on with B, but A and C know nothing of
+ * that. So if N starts on a copy of its folder, all other voters must agree. */
 unsigned mark_others_needed(const struct mark_votes *v)
 {
     unsigned majority = v->voters / 2 + 1;

@@ -51,19 +51,19 @@ _Static_assert(sizeof(struct page) % sizeof(struct record) == 0, "the head is as
 
 struct mark_store {
     char *dir;
-    struct page *page;           /* Content, but for `born_ns`. Loop thread writes, with `lock`. */
+    struct page *page;           /* Content, except `born_ns`. Loop thread writes, with `lock`. */
     bool is_copy;                /* Written like `page`. */
     pthread_mutex_t lock;        /* Never held while waiting for the disk. */
-    int fd;                      /* Up to `written`: used only with `writing` locked. */
+    int fd;                      /* Fields `fd` to `written`: use only with `writing` locked. */
     uint64_t born_ns;            /* When this file was made; 0: the file system does not say. */
     uint64_t renewed_ms;         /* When this process last made the file anew; 0: never. */
     bool is_unnamed;             /* The name of the new file may not be durable yet. */
-    struct page *copy, *written; /* Content that the file is to have, and has. */
+    struct page *copy, *written; /* `copy`: content to write. `written`: what the file has. */
     pthread_mutex_t writing;
     struct aside *writer;
     uint64_t seq; /* Highest so far. */
     uint32_t self;
-    /* For each record when its node was last heard of: the count of hearings then; 0: never. */
+    /* For each record: the value of `hearings` when its node was last heard of; 0: never. */
     uint64_t heard[MARK_RECORDS_MAX], hearings;
 };
 
@@ -101,9 +101,9 @@ static void note_hearing(struct mark_store *s, const struct record *r)
     s->heard[r - s->page->records] = ++s->hearings;
 }
 
-/* Make a free record for node `id`. Nodes that this process has not heard of, or not for the
- * longest time, give way first. This node's own record never does: without its mark the others
- * would take its folder for an old one. */
+/* Make a free record for node `id`. Reuse the record of a node that this process has never heard
+ * of, or else of the node that it heard of least recently. Never reuse this node's own record:
+ * without its mark the other nodes would take its folder for an old one. */
 static struct record *make_room(const struct mark_store *s, uint32_t id)
 {
     struct record *oldest = NULL;
@@ -203,9 +203,9 @@ static void take_page(struct mark_store *s, uint64_t born_ns)
     pthread_mutex_unlock(&s->lock);
 }
 
-/* Write each record that has changed, with a call of its own. None is left half written if this
- * process ends, nor after a power cut, since each lies within a sector. Returns 0, or the code of
- * the first call that failed; its record is written again next time. */
+/* Write each record that has changed, with a call of its own. Each record lies within one sector,
+ * so neither the end of this process nor a power cut leaves a record half written. Returns 0, or
+ * the code of the first call that failed; its record is written again next time. */
 static uint32_t write_changes(struct mark_store *s)
 {
     enum { STEP = sizeof(struct record) };
@@ -248,7 +248,8 @@ static int make_anew(struct mark_store *s)
 }
 
 /* Replace the file from time to time, so that its time of birth soon differs from that in any
- * backup. If old content is then copied into this very file, the two times differ. */
+ * backup. If old content is then copied into this very file, the time of birth noted in the content
+ * differs from that of the file. */
 static void renew(struct mark_store *s)
 {
     uint64_t now = clock_boot_ms();
@@ -266,7 +267,8 @@ static void renew(struct mark_store *s)
     memcpy(s->written, s->copy, sizeof *s->written);
 }
 
-/* Write the file. `ret_fd` gets a descriptor of it, to sync and to close; NULL: not wanted. */
+/* Write the file. If `ret_fd` is not NULL, it gets a descriptor of the file, which the caller syncs
+ * and closes. */
 static uint32_t write_file(struct mark_store *s, int *ret_fd)
 {
     pthread_mutex_lock(&s->writing);

@@ -3,7 +3,8 @@
  *
  * A mark names one start of a data folder. `count` rises with each start that the others agreed to.
  * `token` is random, so that the marks of two copies differ once both were started. With each mark
- * the file has how far that node's log reached when the node last told another one.
+ * the file stores a reach: how far that node's log reached when the node last reported it to
+ * another node.
  *
  * Marks are durable once mark_store_sync() has returned 0. A reach is written by a thread, as in
  * consensus/acked.h: if the process dies, only the last moment is lost. After a power cut a reach
@@ -13,7 +14,7 @@
  * The simulation has no files: tests/sim/mark_store.c implements this header on the simulated
  * machine, and says there how a folder is set back to a backup.
  *
- * Loop thread, but for mark_store_sync(). */
+ * Loop thread, except mark_store_sync(). */
 #ifndef HOLDFAST_NODE_MARK_STORE_H
 #define HOLDFAST_NODE_MARK_STORE_H
 
@@ -40,8 +41,8 @@ struct mark_record {
     struct reach reach;
 };
 
-/* Number of nodes whose records are kept. A new record then replaces that of the node that was not
- * heard of for longest, but never that of `self`. */
+/* Number of nodes whose records are kept. If all are in use, a new record replaces the record of
+ * the node that was heard of least recently, but never the record of `self`. */
 enum { MARK_RECORDS_MAX = 128 };
 
 /* Open the store. Returns 0, or a code with *ret_why (to free): ERROR_FILE_CORRUPT if the file is
@@ -65,10 +66,10 @@ void mark_store_set_origin(struct mark_store *s, uint64_t origin);
 /* Wait until all that was put is on the disk. From any thread; returns 0 or a code. */
 uint32_t mark_store_sync(struct mark_store *s);
 
-/* Return whether the content of the file comes from another file. Then the folder was copied, or
- * restored file by file, perhaps into the files that were there. To notice this, the store replaces
- * its file when it begins to write, and every MARK_RENEW_MS. It does not notice a backup that is
- * younger than the file and was restored into it. */
+/* Return whether the content of the file comes from another file. If so, the folder was copied, or
+ * restored file by file, perhaps by overwriting the existing files. To notice this, the store
+ * replaces its file when it begins to write, and every MARK_RENEW_MS. The store does not notice a
+ * restore into the present file if the backup was made after that file. */
 enum { MARK_RENEW_MS = 10000 };
 bool mark_store_is_copy(const struct mark_store *s);
 void mark_store_clear_copy(

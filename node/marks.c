@@ -23,9 +23,9 @@ enum {
     TELL_MS = 250,         /* Afterwards, between reports of how far this node's log reaches, */
     MEET_MS = 1000,        /* and between searches for nodes that must be told the mark. */
     CALL_MS = 5000,        /* Longer than the call that the other node may have to make first. */
-    EXPLAIN_MS = 3000,     /* After so long without a release the log says why. */
-    PRECEDENCE_MS = 10000, /* After its release this node lets a longer log lead for so long. */
-    ALONE_MS = 3000,       /* A copy without other voters gives others so long to object. */
+    EXPLAIN_MS = 3000,     /* If raft is still held after this time, log the reason. */
+    PRECEDENCE_MS = 10000, /* Time after the release in which a node with a longer log may lead. */
+    ALONE_MS = 3000,       /* Time for other nodes to object to a copy that knows no other voter. */
     REFUSAL_BYTES_MAX = 1200,
 };
 
@@ -60,7 +60,7 @@ static bool is_spoken_to(const struct other *o)
 }
 
 /* Get a place for one more node. Nodes come and go, each with its own id: if all places are taken,
- * a node that is not a server and is not being spoken to gives way. */
+ * reuse the place of a node that is not a server and has no call under way. */
 static struct other *other_place(struct marks *m)
 {
     if (m->other_count < OTHERS_MAX)
@@ -165,7 +165,7 @@ static void sink_claim(const struct marks *m, struct sink *s, const char *stage)
     sink_kv_uint(s, "token", m->mark.token);
 }
 
-/* Evaluate the answer to "ask" or "keep". Returns true if the other node take_answer. */
+/* Evaluate the answer to "ask" or "keep". Returns true if the other node agrees. */
 static bool take_answer(struct other *o, uint32_t code, const struct value *result)
 {
     const char *refused;
@@ -190,7 +190,7 @@ static void asked(uint32_t code, const char *message, const struct value *result
     (void)message;
     o->asking = false;
     /* Ignore an answer that comes after this phase: it may refuse this node because of what the
-     * other node has heard of it since. */
+     * other node has heard of this node since the question. */
     if (m->closing || m->phase != PHASE_ASKING)
         return;
     o->agrees = take_answer(o, code, result);
@@ -210,8 +210,8 @@ static void hailed(uint32_t code, const char *message, const struct value *resul
 }
 
 /* Call "who", which is answered at once, to see whether the other node is alive. The answer to
- * "ask" may take seconds, since the other node may have to make a call first, and a machine that
- * has died since sends none. */
+ * "ask" may take seconds, since the other node may have to make a call first. A machine that has
+ * died meanwhile sends no answer at all. */
 static void hail(struct other *o, struct rpc_conn *conn)
 {
     struct bytes params = BYTES_INIT;
@@ -409,8 +409,8 @@ struct count {
 };
 
 /* Return whether this node is a copy, and one of two voters. While the other voter was away, this
- * node may have made a standby a voter, and gone on with it; then only that node knows. With more
- * than two voters another voter knows of such a change. */
+ * node may have made a standby a voter, and continued with that standby. Then only the standby
+ * knows of the change. With more than two voters another voter knows of such a change. */
 static bool is_copy_of_two(const struct marks *m, unsigned voters)
 {
     return m->self_votes && voters == 2 && mark_store_is_copy(m->config.store);
@@ -496,9 +496,9 @@ static void reach_out(struct marks *m)
     }
 }
 
-/* Let the connected voter with the longest log lead first: see consensus/precedence.h. This ends
- * after a while, since that voter may be unable to lead; but a copy goes on waiting for a log as
- * long as m->owed. */
+/* Let the connected voter with the longest log lead first: see consensus/precedence.h. This
+ * precedence ends after a while, since that voter may be unable to lead. But a node on a copied
+ * folder keeps waiting for a leader whose log reaches m->owed. */
 static void let_longest_lead(struct marks *m, uint64_t now)
 {
     struct reach longest = {0};
@@ -522,15 +522,15 @@ static void release(struct marks *m, uint64_t now)
 }
 
 /* Return whether this is a copied folder whose log knows no other voter, and it is too early to go
- * on alone. Voters may have been added since, and get time to object. */
+ * on alone. Voters may have been added since, and they get time to object. */
 static bool is_early_alone(const struct marks *m, const struct mark_votes *v, uint64_t now)
 {
     return v->self && v->voters == 1 && v->is_copy && now - m->began_ms < ALONE_MS;
 }
 
-/* End this node if its own folder shows a fault. The copy of a running node's folder looks like one
- * that was restored, since its files are of several moments. The others know whether that node
- * lives, and get some time to say so. */
+/* End this node if its own folder shows a fault. The copy of a running node's folder looks like a
+ * restored folder, since its files were copied at different moments. The others know whether that
+ * node lives, and get some time to say so. */
 static void end_by_own_fault(struct marks *m, const struct count *c, uint64_t now)
 {
     if ((c->agree > 0 && !c->owed) || now - m->began_ms >= ALONE_MS)
@@ -598,8 +598,8 @@ uint64_t marks_origin(const struct marks *m)
     return mark_store_origin(m->config.store);
 }
 
-/* Note the cluster's origin, unless one is known: after each start it is read from the log again,
- * and the remembered one counts. */
+/* Note the cluster's origin, unless one is known: the origin is read from the log again after each
+ * start, but the remembered origin takes precedence. */
 void marks_learn_origin(struct marks *m, uint64_t origin)
 {
     if (origin != 0 && marks_origin(m) == 0)

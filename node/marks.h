@@ -2,8 +2,8 @@
  * backup, emptied, copied, or started on another machine while its node runs.
  *
  * Raft is safe only while each voter remembers its term, its vote and what it acknowledged. A
- * folder that was set back looks sound to the node that starts on it, so the other nodes must know
- * better. Each start of a folder has a *mark* (mark_store.h). The nodes keep each other's newest
+ * folder that was set back looks sound to the node that starts on it, so the other nodes must
+ * detect it. Each start of a folder has a *mark* (mark_store.h). The nodes keep each other's newest
  * mark, and how far each other's log reached. Until enough nodes keep a starting node's new mark,
  * its raft is held (consensus_config.held): it takes no part in elections and acknowledges nothing.
  *
@@ -24,39 +24,40 @@
  *    at the other end which process is there, and refuses if it is another one.
  * 2. When enough voters have agreed, and every node that was reached has answered, the starting
  *    node writes the new mark to its own folder, and has the others keep it on their disks.
- * 3. When enough of them do, its raft is released. For ten seconds it lets the connected voter with
- *    the longest log lead (consensus/precedence.h).
+ * 3. When enough of them do, its raft is released. For ten seconds the starting node lets the
+ *    connected voter with the longest log lead (consensus/precedence.h).
  *
- * *Invariant:* of two folders with one origin that both were released, the older one is not
+ * *Invariant:* if two folders have the same origin and both were released, the older one is not
  * released again. "Enough" is a majority of the voters, the starting node included, so a whole
- * cluster comes up with as few nodes as can elect a leader. But two such majorities may share only
- * the node itself, which has forgotten.
+ * cluster comes up with as few nodes as can elect a leader. But two such majorities may have only
+ * the starting node in common, and that is the node that has forgotten.
  *
  * So a node does not count itself if its folder shows that its files were copied
  * (mark_store_is_copy()). It needs all other voters, one of which kept the last mark. If there are
  * only two voters it also needs the standbys, since one of them may have become a voter meanwhile.
  * One of these nodes also has what this node acknowledged. So the folder counts as a copy until its
- * log is as long as the longest of theirs; before that the node elects none with a shorter log.
+ * log is as long as the longest of theirs; until then the node elects no leader with a shorter log.
  *
  * A folder may be a copy and not show it, for example in an image of a whole file system. Then its
- * node is refused if one of the nodes that answer knows a newer mark. So marks are told to every
- * node that is reached, also later; the reach is told at once to the leader, and four times a
- * second to all. What a leader acknowledged last shows in the others' logs, which are then longer
- * than its own.
+ * node is refused if one of the nodes that answer knows a newer mark. So a node tells its mark to
+ * every node that it reaches, even after its release. It tells its reach at once to the leader, and
+ * four times a second to all nodes. What a leader acknowledged last shows in the others' logs,
+ * which are then longer than its own.
  *
  * A running node ends if it meets a node that keeps a newer mark of its folder: it was cut off, and
  * its disk was started elsewhere meanwhile. It also ends if its log is shorter than it had told
- * another node: its machine was set back, memory and all. Connections of raft carry the mark, too.
+ * another node: its machine was set back, including its memory. Connections of raft carry the mark,
+ * too.
  *
  * A node needs no other node's agreement if its folder is from a time when it was the only voter,
  * even if voters were added since. So each node that tells its own mark also tells which mark of
  * the other node it knows, and a node on a copy of such a folder waits a while for that (ALONE_MS).
- * One gap is left: a node on an image of such a folder runs until the others connect to it, and so
- * does one on a copy if they cannot be reached.
+ * One gap is left: a node on an image of such a folder runs until the other nodes connect to it.
+ * The same holds for a node on a copy, if the other nodes cannot be reached.
  *
  * A node with a version from before there were marks does not know peer.mark: it counts as
- * agreeing, and keeps nothing. A folder from that time has no mark, and no node knows one of it.
- * Loop thread. */
+ * agreeing, and keeps nothing. A folder from that time has no mark, and no other node knows a mark
+ * for it. Loop thread. */
 #ifndef HOLDFAST_NODE_MARKS_H
 #define HOLDFAST_NODE_MARKS_H
 
@@ -95,7 +96,8 @@ void marks_start(struct marks *m, struct consensus *consensus);
 void marks_close(struct marks *m);
 void marks_free(struct marks *m); /* Once the loop has run. NULL is fine. */
 
-/* A connection to node `id` became usable, or node `id` said hello. */
+/* marks_on_connected(): a connection to node `id` became usable. marks_on_hello(): node `id` said
+ * hello. */
 void marks_on_connected(struct marks *m, uint32_t id);
 void marks_on_hello(struct marks *m, uint32_t id);
 /* See consensus_callbacks.reached. */
@@ -112,19 +114,19 @@ void marks_learn_origin(struct marks *m, uint64_t origin);
 /* For consensus_callbacks.mark and .refuse_mark. */
 const char *marks_text(const struct marks *m);
 const char *marks_refuse(struct marks *m, uint32_t id, const char *mark);
-/* Get why to refuse node `id` with the data folder `disk`: another folder is known under this id.
- * NULL: none is. */
+/* Get the reason for refusing node `id` if a data folder other than `disk` is known under this id.
+ * Otherwise return NULL. */
 const char *marks_refuse_disk(struct marks *m, uint32_t id, const char *disk);
 /* Return whether this very folder is known under that id. */
 bool marks_know_disk(const struct marks *m, uint32_t id, const char *disk);
 
 /* Return whether this node waits for others to agree, or for a longer log, and has logged that.
- * Until then it elects no leader. */
+ * While it waits, it elects no leader. */
 bool marks_is_waiting(const struct marks *m);
 
-/* Get why this node refused node `id` when that last asked; NULL: it did not, or the refusal is
- * old. A refusal counts for ten minutes, and for as long as the node has been down: `down_ms`; 0:
- * it is up. Borrowed. */
+/* Get the reason why this node refused the last question of node `id`. Returns NULL if it did not
+ * refuse, or if the refusal is old. A refusal counts for ten minutes, or for `down_ms` if that is
+ * longer. `down_ms` is how long node `id` has been down; 0 if it is up. Borrowed. */
 const char *marks_refusal(const struct marks *m, uint32_t id, uint64_t down_ms);
 
 /* ---------------------------------------------------------------- the decision */
@@ -137,7 +139,7 @@ struct mark_claim {
 };
 
 /* Get the reason why the folder of `claim` is not the newest of its node, or NULL. `known` is what
- * was kept of the newest one. To free. */
+ * was kept of the newest folder. The caller frees the result. */
 char *mark_fault(const struct mark_record *known, const struct mark_claim *claim);
 
 struct mark_votes {

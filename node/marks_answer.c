@@ -17,7 +17,7 @@
 
 enum {
     MEET_CALL_MS = 2000,
-    REFUSAL_MS = 600000, /* For so long at least `cluster status` shows a refusal. */
+    REFUSAL_MS = 600000, /* `cluster status` shows a refusal for at least this long. */
 };
 
 /* An "ask" or "keep" of another node that is not answered yet. */
@@ -88,9 +88,10 @@ static void sink_servers(const struct marks *m, struct sink *s)
     }
 }
 
-/* Answer "ask" or "keep". `refused` is the reason for refusing the other node's folder; NULL: it is
- * the newest that is known here. `known` is what was kept of that node; NULL: this answers "ask",
- * for which this node has judged how far the other's log reaches. */
+/* Answer "ask" or "keep". `refused` is the reason for refusing the other node's folder, or NULL if
+ * that folder is the newest that is known here. `known` is what was kept of that node. `known` is
+ * NULL in an answer to "ask", because for "ask" this node has already judged how far the other
+ * node's log reaches. */
 static void answer(const struct marks *m, struct rpc_request *r, bool with_servers,
                    const struct mark_record *known, const char *refused)
 {
@@ -140,9 +141,9 @@ static void question_end(struct question *q)
 }
 
 /* Take the answer to "who" from the other end of the connection that this node already had under
- * the asking node's id. If another process runs there, the asking node is a copy. Tell it so even
- * if its folder has another fault, since the advice for that, to replace the node, would be
- * wrong. */
+ * the asking node's id. If another process runs there, the asking node is a copy. Give this as the
+ * reason even if its folder also has another fault: the advice for that fault is to replace the
+ * node, which would be wrong here. */
 static void met(uint32_t code, const char *message, const struct value *result, void *data)
 {
     struct question *q = data;

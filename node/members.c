@@ -17,7 +17,7 @@
 enum {
     SERVERS_MAX = 2 * NODES_MAX,
     REMOVED_TIMEOUT_MS = 5000,
-    LEADERLESS_MS = 2000, /* After so long without a leader, ask whether this node is a member. */
+    LEADERLESS_MS = 2000, /* After this time without a leader, ask if this node is a member. */
     PROBE_MS = 500,
 };
 
@@ -109,8 +109,8 @@ static struct voter_member member_of(const struct members *m, uint32_t id, enum 
     uint64_t grace_ms = m->config->voter_grace_ms;
     struct voter_member v = {.id = id, .role = role, .site = "", .rack = ""};
 
-    /* A node whose data is lost comes back with another id. Its old id departs at once, and not
-     * when the node is back, since the others may need its place among the voters. */
+    /* A node whose data is lost comes back with another id. Its old id departs at once, without
+     * waiting for the node to come back, since the others may need its place among the voters. */
     v.departing = cluster_departed(c, id, NULL) || cluster_is_vacant(c, id);
     v.leader = id == m->self;
     v.up = is_up(m, id, role, n);
@@ -217,8 +217,8 @@ static void tell_removed(struct members *m)
     }
 }
 
-/* Get how to choose voters now. A new leader first lets a lease pass: until then it does not know
- * for itself which nodes are up. */
+/* Get how to choose voters now. A new leader first waits for the length of a lease: until then it
+ * has not seen for itself which nodes are up. */
 static enum voters_mode mode_of(const struct members *m, uint64_t now)
 {
     if (m->config->fixed_roles)

@@ -32,14 +32,15 @@ void members_on_follow(struct members *m, uint32_t id, uint64_t index);
 bool members_moves_vote(const struct members *m);
 /* For a leader: return whether it and the voters that answer it and write are a majority. */
 bool members_hear_majority(const struct members *m);
-/* Return whether another node than `except` could take over the lead, if need be after it was made
- * a voter. */
+/* Return whether a node other than `except` could take over the lead. That node may have to be made
+ * a voter first. */
 bool members_has_heir(const struct members *m, uint32_t except);
-/* Return whether the voters that are up by the state, and write their log, are a majority without
- * this node. A node that has reported its end is not counted, though it may still vote. */
+/* Return whether the other voters are a majority without this node. Count only voters that are up
+ * according to the state and write their log. A node that has reported its end is not counted,
+ * though it may still vote. */
 bool members_can_spare(const struct members *m);
 /* For a leader: return whether the voter `id` answers, and the majority would be lost without it.
- * Only voters count that have answered since `since_ms` (boot time) and are not being switched
+ * Count only voters that have answered since `since_ms` (boot time) and are not being switched
  * off. */
 bool members_cannot_lose(const struct members *m, uint32_t id, uint64_t since_ms);
 void members_close(struct members *m);

@@ -30,8 +30,8 @@ static void write_properties(const struct resource *r, struct bytes *out)
     }
 }
 
-/* Note that the monitor gets the present StopTimeout of `r`. Returns whether it may have another
- * one so far; false also if the type has no such property. */
+/* Note that the monitor gets the present StopTimeout of `r`. Returns whether the monitor may have
+ * had a different value until now. Returns false if the type has no such property. */
 static bool note_stop_timeout(struct local *l, const struct resource *r)
 {
     const struct type *t = type_find(r->type);

@@ -8,7 +8,7 @@
 
 #include <stdbool.h>
 
-/* `text` such as "READY=1". Without systemd nothing happens. */
+/* Send `text`, such as "READY=1". Without systemd nothing happens. */
 void notify_state(const char *text);
 /* Return whether systemd started this process and supervises it. */
 bool notify_is_supervised(void);

@@ -113,7 +113,7 @@ void own_id_note_log(const struct config *c)
 {
     char *found = xasprintf("%s/found", c->data_dir);
 
-    unlink(found); /* Mostly there is no such file. */
+    unlink(found); /* Usually there is no such file. */
     free(found);
 }
 
@@ -244,8 +244,8 @@ static void ask_until_answered(const struct config *c, const char *disk, struct 
 
 /* Store the epoch of the cluster. Do this before writing the record of having joined: a node that
  * has the record does not ask again, and would never learn the epoch. Refuse if the folder is of a
- * later epoch than the cluster: its members would conclude that their own epoch is over, and end
- * for good. */
+ * later epoch than the cluster: the cluster's members would conclude that their own epoch is over,
+ * and end for good. */
 static uint32_t take_epoch(const struct config *c, struct data_dir *folder, uint32_t epoch,
                            char **ret_why)
 {

@@ -1,9 +1,9 @@
 /* Finds the id of this node in the raft configuration.
  *
  * The id of a node of the first configuration is its place in the order of the names. A node that
- * joins gets one from the cluster, through any member's address. The first time the id is written
- * into the data folder, as `member`. It never changes: the votes and acknowledgements on this disk
- * were given under it.
+ * joins gets one from the cluster, through any member's address. At the first start the id is
+ * written to the file `member` in the data folder. The id never changes: the votes and
+ * acknowledgements on this disk were given under it.
  *
  *   peer.join {cluster, name, address, disk, witness, lease_ms, level, level_min}
  *       -> {id, epoch, members: [{id, disk}]}
@@ -14,7 +14,7 @@
  * The file `rejoin` in the folder says that `holdfast node join --replace` emptied it: such a node
  * can only join.
  *
- * Asking twice is harmless: the cluster knows the disk and gives the same id again. */
+ * Asking twice is harmless: the cluster knows the disk and answers with the same id. */
 #ifndef HOLDFAST_NODE_OWN_ID_H
 #define HOLDFAST_NODE_OWN_ID_H
 

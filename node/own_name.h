@@ -2,8 +2,9 @@
  * this machine.
  *
  * Debian's installer writes into /etc/hosts that a machine's own name is 127.0.1.1. A node that has
- * that name among the peers would listen there, where no other node reaches it. So it also listens
- * on the address from which its machine sends to another node. Call this before the loop runs. */
+ * that name among the peers would listen on that address, where no other node reaches it. So it
+ * also listens on the address from which its machine sends to another node. Call this before the
+ * loop runs. */
 #ifndef HOLDFAST_NODE_OWN_NAME_H
 #define HOLDFAST_NODE_OWN_NAME_H
 

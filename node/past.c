@@ -65,9 +65,9 @@ static void on_empty(void *data)
     replace(data, cluster_new());
 }
 
-/* Look for commands after the first one that is later than the moment. The cluster's time may go
- * back (groupmgr/rules/clock.c): then the last command that belongs to the moment may come after
- * some that do not. */
+/* Keep looking at commands after the first command that is later than the moment. The cluster's
+ * time may go back (groupmgr/rules/clock.c): then the last command that belongs to the moment may
+ * come after some that do not. */
 static bool look_on(struct past *p, uint64_t stamp_ms)
 {
     if (p->seen == p->limit || p->seen == p->at.index)
@@ -144,7 +144,7 @@ static uint32_t judge(const struct past *p, char **ret_why)
 {
     uint64_t index = cluster_index(p->cluster);
 
-    /* Before the first command there was no cluster; index 0 asks for just that. */
+    /* Before the first command there was no cluster; index 0 asks for that empty state. */
     if (index == 0 && p->at.index != 0 && p->begins != 0)
         return too_early(p, ret_why);
     if (p->unreadable) {

@@ -1,6 +1,6 @@
 /* Makes the state as it was at an index or a time, from the snapshots and the log that raft's
- * folder still holds. The log is applied again by the same code, so the state is the same, causes
- * and all.
+ * folder still holds. The log is applied again by the same code, so the state is the same,
+ * including the causes.
  *
  * The past reaches as far back as the kept snapshots and the log after them: at least the last 8192
  * entries (consensus/retention.h). Blocks: call it on a thread of the pool. It shares nothing with

@@ -33,8 +33,8 @@ static bool is_named(const struct config *c, const char *name)
 }
 
 /* Get the id of a peer, by its name, or else by its address: a node that has a new name in this
- * file keeps its address. The address does not count if the file also has the node's old name,
- * which then means that node. */
+ * file keeps its address. Ignore the address if the file also has the node's old name: the peer
+ * with the old name is then that node. */
 static uint32_t id_of(const struct config *c, const struct known *known,
                       const struct config_peer *p)
 {

@@ -74,7 +74,7 @@ static void hello_answered(uint32_t code, const char *message, const struct valu
     if (p->conn == NULL)
         return;
     if (code == ERROR_CONNECTION_ABORTED) {
-        rpc_close(p->conn); /* In case only the peer's answer says so. */
+        rpc_close(p->conn); /* The code may come from the peer's answer while `conn` is open. */
         return;             /* on_closed() does the rest. */
     }
     value_get_str(result, "only_marks", TEXT_BYTES_MAX, &refusal);

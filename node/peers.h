@@ -42,7 +42,7 @@ struct peers_config {
     unsigned user_timeout_ms;
     /* HOST:PORT of a node (borrowed); NULL: not known; "": the node is gone for good. */
     const char *(*address_of)(uint32_t id, void *data);
-    /* What log lines call a node; borrowed until the next call. */
+    /* Get the name of a node for log lines; borrowed until the next call. */
     const char *(*label_of)(uint32_t id, void *data);
     /* See consensus_callbacks.origin. */
     uint64_t (*origin)(void *data);
@@ -57,8 +57,8 @@ struct peers_config {
 };
 
 struct peers *peers_open(const struct peers_config *config);
-/* Set whether each hello tells this node's address, as it does at first. A node that may be a copy
- * of another one must not draw that node's callers to itself. */
+/* Set whether each hello tells this node's address; by default it does. A node that may be a copy
+ * of another one must not attract the calls that are meant for that node. */
 void peers_tell_address(struct peers *p, bool tell);
 /* Close all connections. */
 void peers_close(struct peers *p);
@@ -72,12 +72,13 @@ bool peers_is_dialling(const struct peers *p, uint32_t id);
 /* Node `id` answers again: the next peers_get() does not wait out the pause after a failure. */
 void peers_hurry(struct peers *p, uint32_t id);
 /* Node `id` has told where it is to be dialled. This address counts from now on: the node may have
- * been moved, and can tell the cluster only once it is reached there. */
+ * been moved, and can tell the cluster of the move only once it is reached at the new address. */
 void peers_learn_address(struct peers *p, uint32_t id, const char *address);
 /* Get the address that node `id` has told; NULL: none. Borrowed. */
 const char *peers_address(const struct peers *p, uint32_t id);
-/* Node `id` runs that version (base/version.h); NULL: an older one, which does not tell it. Each
- * daemon that starts says hello to all others (marks.h), so this stays true. */
+/* Note that node `id` runs `version` (base/version.h). NULL means an older program that does not
+ * tell its version. Each daemon that starts says hello to all others (marks.h), so the noted
+ * version stays current. */
 void peers_learn_version(struct peers *p, uint32_t id, const char *version);
 /* Get the version that node `id` runs; NULL: not known. Borrowed until control returns to the
  * loop. */

@@ -3,9 +3,9 @@
  *
  *   DATA/peers   "ID ADDRESS NAME", a line for each member but this one
  *
- * The file may be outdated. A call that reaches another node than it was meant for is refused there
- * (peer.hello), so a wrong line costs only a call. When the members change, a thread writes the
- * file, since the disk may hang. */
+ * The file may be outdated. If a call reaches the wrong node, that node refuses it (peer.hello), so
+ * a wrong line costs only a call. When the members change, a thread writes the file, since the disk
+ * may hang. */
 #ifndef HOLDFAST_NODE_PEERS_FILE_H
 #define HOLDFAST_NODE_PEERS_FILE_H
 
@@ -18,7 +18,8 @@ struct peers_file;
 /* `data_dir` is borrowed until peers_file_close(). */
 struct peers_file *peers_file_open(const char *data_dir, uint32_t self);
 /* Write the members of `c`, unless the file has them already. Do nothing if `c` has no other
- * member, as after a restart until the log is applied. Does not wait for the disk. Loop thread. */
+ * member, for example after a restart until the log is applied. Does not wait for the disk. Loop
+ * thread. */
 void peers_file_keep(struct peers_file *d, const struct cluster *c);
 /* Wait until the last change is written, and free `d`. The file stays. NULL is fine. */
 void peers_file_close(struct peers_file *d);

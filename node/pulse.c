@@ -61,7 +61,7 @@ static void look_at_monitor(struct pulse *p)
                               "it, and another one is started"
                             : NULL);
     if (hangs && p->lapse_cause == CAUSE_LAPSE_FROZEN)
-        p->lapse_ms = clamp_ms(silent_ms); /* It lasts beyond the end of the lease. */
+        p->lapse_ms = clamp_ms(silent_ms); /* The hang outlasts the lease. */
     p->monitor_hangs = hangs;
 }
 
@@ -100,7 +100,7 @@ static void measure(struct pulse *p)
                    p->config.config->timing.pulse_ms, situation(p));
 }
 
-/* Find out why the lease was lost. This node has just learned that it was. */
+/* Find out why the lease was lost. Call this as soon as this node learns of the loss. */
 static void remember_why(struct pulse *p)
 {
     struct phrase phrase;
@@ -135,18 +135,18 @@ static void send_renewal(struct pulse *p, const struct renewal *r, uint32_t lead
     bytes_release(&params);
 }
 
-/* Get the incarnation whose lease this node asks to renew; 0: none. A daemon that has come back
- * asks before it knows whether its former incarnation is still up. The state machine knows, and if
- * the daemon waited until it has joined, the leader might be gone by then. */
+/* Get the incarnation whose lease this node asks to renew; 0: none. A restarted daemon asks for a
+ * renewal before it knows whether its former incarnation is still up; the state machine decides
+ * that. If the daemon waited until it has joined, the leader might be gone by then. */
 uint64_t pulse_life(const struct pulse *p)
 {
     return p->incarnation != 0 ? p->incarnation : p->joining ? p->wanted : 0;
 }
 
 /* Ask the leader to renew the lease. The number of a renewal is the boot time at which it is sent,
- * by the clock that daemons of the first release use for this. So numbers rise across restarts of
- * the daemon within one incarnation, since a reboot begins a new one; and the leader sees how old
- * the last renewal is. */
+ * by the clock that daemons of the first release use for this. A reboot begins a new incarnation,
+ * so within one incarnation the numbers rise, even across restarts of the daemon. The number also
+ * shows the leader how old the last renewal is. */
 static void renew(struct pulse *p, uint64_t now)
 {
     uint32_t leader = consensus_leader(p->consensus);
@@ -174,7 +174,8 @@ static void renew(struct pulse *p, uint64_t now)
 static void on_timer(uv_timer_t *timer);
 
 /* Set the timer to the pace that this node's leases need. A daemon may resume an incarnation whose
- * whole lease is shorter than pulse_ms in its file, so the timer must not run out first. */
+ * whole lease is shorter than pulse_ms in its file, and the timer must fire before that lease
+ * ends. */
 static void keep_pace(struct pulse *p)
 {
     unsigned ms = lease_length_pulse_ms(p);
@@ -187,8 +188,8 @@ static void keep_pace(struct pulse *p)
 
 /* --------------------------------------------------------------------- joining */
 
-/* Return whether `refusal` is another reason than the last one. Attempts to join follow one
- * another, and each reason is logged once. */
+/* Return whether `refusal` differs from the last reason. Attempts to join follow one another, and
+ * each reason is logged once. */
 static bool is_news(struct pulse *p, const char *refusal)
 {
     uint64_t digest = digest_bytes(refusal, strlen(refusal)) | 1;
@@ -266,7 +267,7 @@ static void life_is_over(struct pulse *p)
     const struct node *n = cluster_node(pulse_state(p), p->self);
     uint64_t now = clock_boot_ms(), number = clock_slewed_ms();
 
-    /* If this daemon has run for half a lease, it has measured itself what was in the way.
+    /* If this daemon has run for half a lease, its own measurements show what was in the way.
      * Otherwise the former daemon had died: the number of its last renewal is a boot time, and
      * shows since when it was silent. */
     if (n != NULL && n->why.cause == CAUSE_RECOVERED) {
@@ -308,7 +309,8 @@ void pulse_on_crash(struct pulse *p)
     p->config.lost(p->config.data);
 }
 
-/* Return whether something of the former life of this node, `n`, may be left, and log why. */
+/* Return whether something of this node's former life may be left, and log why. `n` is this
+ * node. */
 static bool must_wait_to_join(struct pulse *p, const struct node *n, const struct life_facts *life)
 {
     if (node_may_run_elsewhere(pulse_state(p), n, life)) {
@@ -451,9 +453,9 @@ void pulse_stop(struct pulse *p)
 /* ------------------------------------------------------------ from the log back */
 
 /* Get when the entry that is being applied came to this node's log, which was after its renewals
- * were sent. The time at which it is applied would not do: if a leader dies before it has told that
- * its last pulse is committed, the others would count a whole lease from when the next leader tells
- * them. */
+ * were sent. Do not use the time at which the entry is applied. A leader may die before it has
+ * announced that its last pulse is committed. The other nodes would then count a whole lease from
+ * the next leader's announcement. */
 static uint64_t arrived_ms(const struct pulse *p)
 {
     return p->consensus != NULL ? consensus_arrived_ms(p->consensus) : clock_boot_ms();
@@ -481,7 +483,8 @@ void pulse_extend_lease(struct pulse *p, uint64_t sent_ms, uint32_t lease_ms)
     keep_pace(p);
     if (end_ms <= p->lease_end_ms) /* Known before, from the log or the leader. */
         return;
-    /* Regular pulses leave far more time: something was in the way, mostly an election. */
+    /* With regular pulses far more of the lease is left. So something delayed this renewal, usually
+     * an election. */
     if (p->lease_end_ms != 0 && p->lease_end_ms < now + lease_ms / 2)
         log_info("pulse", "lease renewed with %" PRIu64 " ms left",
                  p->lease_end_ms > now ? p->lease_end_ms - now : 0);
@@ -489,12 +492,13 @@ void pulse_extend_lease(struct pulse *p, uint64_t sent_ms, uint32_t lease_ms)
     look_for_pause(p);
     if (sent_ms > p->noticed_ms)
         p->allowed_ms = p->missed_ms;
-    if (end_ms > now) /* Not if the answer came only after the end of that lease. */
+    if (end_ms > now) /* Skip the reset if the answer came after the end of that lease. */
         lapse_reset(&p->lapse);
     p->config.lease(pulse_life(p), sent_ms, end_ms, p->config.data);
 }
 
-/* Get when renewal `seq` was sent; false: not by this process, or too long ago. */
+/* Get when renewal `seq` was sent. Returns false if this process did not send it, or sent it too
+ * long ago. */
 bool pulse_sent_time(const struct pulse *p, uint64_t seq, uint64_t *ret_ms)
 {
     for (unsigned i = 0; i < SENT_MAX; i++) {
@@ -506,10 +510,11 @@ bool pulse_sent_time(const struct pulse *p, uint64_t seq, uint64_t *ret_ms)
     return false;
 }
 
-/* Fall into step with the leader: send the next renewal shortly before its next pulse, so that it
- * waits there for a moment and not for up to a whole pulse. Count from when this pulse came to the
- * log, since the disk delays only its commit. If that puts the renewal off by much, send one now as
- * well: many extra pulses would otherwise put it off for ever. */
+/* Fall into step with the leader: send the next renewal shortly before its next pulse, so that the
+ * renewal waits at the leader only for a moment, not for up to a whole pulse. Count from when this
+ * pulse came to the log, since the disk delays only its commit. If the new schedule delays the
+ * renewal by much, also send one now. Otherwise many extra pulses would delay the renewal for
+ * ever. */
 static void follow_step(struct pulse *p)
 {
     unsigned ms = lease_length_pulse_ms(p);
@@ -552,8 +557,8 @@ static void on_node_up(struct pulse *p, const struct command *cmd, const struct 
 {
     const struct node *n = cluster_node(pulse_state(p), cmd->node_up.node);
 
-    /* A repeated NODE_UP gets the first one's answer, and the incarnation that this began may be
-     * over meanwhile. */
+    /* A repeated NODE_UP gets the first one's answer, and the incarnation that the first one began
+     * may be over by now. */
     if (reply->code != 0 || n == NULL || n->state == NODE_DOWN || n->incarnation != reply->index)
         return;
     heard(p, cmd->node_up.node, n->incarnation, arrived_ms(p));
@@ -567,8 +572,9 @@ static void on_node_up(struct pulse *p, const struct command *cmd, const struct 
         pulse_extend_lease(p, p->join_sent_ms, pulse_lease_ms(p));
         become(p, n->incarnation, false);
     } else if (p->incarnation != 0) {
-        /* A NODE_UP of an earlier attempt, which was given up, was committed after all. It has
-         * ended the present incarnation, and it is not known when it was sent. */
+        /* A NODE_UP of an earlier attempt, which was given up, was committed after all. That
+         * command has ended the present incarnation, and this node does not know when it was
+         * sent. */
         p->incarnation = 0;
         p->config.lost(p->config.data);
     }
@@ -633,9 +639,9 @@ void pulse_on_command(struct pulse *p, const struct command *cmd, const struct r
     }
 }
 
-/* A snapshot says which nodes are up, not when they were last heard. They get a whole lease from
- * now on, which is later than the truth and therefore safe. Nodes that are down likewise get the
- * whole budgets of what they ran. */
+/* A snapshot says which nodes are up, not when they were last heard. These nodes get a whole lease
+ * from now on. That lease ends later than the real one, which is safe. Nodes that are down likewise
+ * get the whole budgets of what they ran. */
 void pulse_on_restored(struct pulse *p)
 {
     const struct node *self = NULL;

@@ -5,20 +5,20 @@
  * machine's clock, and carries the comparison of replicas.
  *
  * Why a group is never owned twice (Gray & Cheriton's leases, without a shared clock): a node that
- * sent renewal `seq` at its own time s runs resources until s + L, once it has seen the renewal
- * accepted. Every node notes when the pulse came to its log, a >= s. The leader proposes NODE_DOWN
- * no earlier than a + L (1 + drift). L is the length of that node's leases, which the state has
- * (groupmgr/commands/former_life.c). The log orders NODE_DOWN against later renewals, and the state
- * machine refuses it if one came first. So when NODE_DOWN is applied, s + L has passed on the
- * node's own clock. s is the time of the request, never of the reply: a reply may be late by any
- * amount.
+ * sent renewal `seq` at its own time s may run resources until s + L, once it has seen the renewal
+ * accepted. Every node notes the time a at which the pulse came to its log; a >= s. The leader
+ * proposes NODE_DOWN no earlier than a + L (1 + drift). L is the length of that node's leases,
+ * which the state has (groupmgr/commands/former_life.c). The log orders NODE_DOWN against later
+ * renewals, and the state machine refuses NODE_DOWN if a renewal came first. So when NODE_DOWN is
+ * applied, s + L has passed on the node's own clock. s is the time of the request, never of the
+ * reply: a reply may be late by any amount.
  *
- * A node whose log waits for its disk, full or slow, applies nothing, and would lose its lease
- * although it is renewed. So a node that has not seen its renewals for two and a half pulses asks
- * to be told (RENEWAL_TELL). When the leader has applied the pulse, and the renewal was accepted,
- * it sends peer.renewed. The node then takes its lease as if it had applied the pulse itself, from
- * the time of that very request. Acceptance is a fact about the log, whichever node tells it. But
- * the node cannot act on commands that it does not see: groupmgr/rules/log_lag.c.
+ * A node whose log waits for a full or slow disk applies nothing. It would lose its lease although
+ * the leader renews the lease. So a node that has not seen its renewals for two and a half pulses
+ * asks to be told (RENEWAL_TELL). When the leader has applied the pulse, and the renewal was
+ * accepted, it sends peer.renewed. The node then takes its lease as if it had applied the pulse
+ * itself, from the time of that very request. Acceptance is a fact about the log, whichever node
+ * tells it. But the node cannot act on commands that it does not see: groupmgr/rules/log_lag.c.
  *
  * Elections may follow one another quickly and cost no lease: see lead_gather().
  *
@@ -48,9 +48,9 @@ struct pulse_config {
     struct life_facts place; /* Where this process runs: node/machine_id.h. */
     struct replica *replica;
     struct relay *relay;
-    /* The lease of `incarnation` now lasts until `deadline_ms`, since its renewal was asked for at
-     * `asked_ms` (boot time). If this node takes a former incarnation over, this may come before
-     * joined(). */
+    /* The lease of `incarnation` now lasts until `deadline_ms`. Its renewal was asked for at
+     * `asked_ms` (boot time). If this node takes over a former incarnation, this callback may come
+     * before joined(). */
     void (*lease)(uint64_t incarnation, uint64_t asked_ms, uint64_t deadline_ms, void *data);
     /* This node became a member, with this incarnation. */
     void (*joined)(uint64_t incarnation, bool resumed, void *data);
@@ -73,25 +73,26 @@ void pulse_start(struct pulse *p, struct consensus *consensus, struct peers *pee
 void pulse_close(struct pulse *p);
 void pulse_free(struct pulse *p); /* Once the loop has run. */
 
-/* Become a member. Once this copy is up to date, this node goes on as `incarnation`, for which the
- * monitor last held a lease, if that is still alive; else it begins a new one. Renewals of
- * `incarnation` begin at once: they are refused if it is not alive. With `incarnation` 0 the caller
- * has made sure that nothing of an older incarnation runs any more. */
+/* Become a member. `incarnation` is the one for which the monitor last held a lease. Once this copy
+ * is up to date, this node continues that incarnation if it is still alive, and otherwise begins a
+ * new one. Renewals of `incarnation` begin at once; they are refused if it is not alive. With
+ * `incarnation` 0 the caller has made sure that nothing of an older incarnation runs any more. */
 void pulse_join(struct pulse *p, uint64_t incarnation);
 /* Services of this node were killed together with their monitor, so no StopCommand has undone what
- * they left in the machine. If one had a TerminateBudget, give up the incarnation: lost() is
- * called.
+ * they left in the machine. If one of them had a TerminateBudget, give up the incarnation: lost()
+ * is called.
  *
  * Invariant: such a service starts elsewhere only after its budget, as if this node had been lost.
- * This node reports nothing more, renews no lease, and does not come up, which would end the wait,
- * before the state says that the budgets are over. After a reboot nothing is left to wait for. */
+ * Until the state says that the budgets are over, this node reports nothing, renews no lease, and
+ * does not come up. Coming up would end the wait. After a reboot nothing is left to wait for. */
 void pulse_on_crash(struct pulse *p);
 uint64_t pulse_incarnation(const struct pulse *p); /* 0: not a member now. */
 /* The member `node` has answered this leader. */
 void pulse_on_answer(struct pulse *p, uint32_t node);
 /* Get for how long nothing has been heard of `node`: it did not answer this leader or ask it to
  * renew its lease, and no renewal of it was applied here. A node with a slow disk does not count as
- * silent. 0: not known, or no longer than healthy nodes are silent. */
+ * silent. Returns 0 if the time is not known, or if healthy nodes may be silent for that long,
+ * too. */
 uint64_t pulse_silence_ms(struct pulse *p, uint32_t node);
 /* Get for how long, at most, this machine was paused since the lease was asked for. Its clocks
  * stood still meanwhile, so the lease ends that much sooner than they say. */
@@ -101,8 +102,8 @@ uint32_t pulse_longest_lease_ms(const struct pulse *p);
 /* Stop renewing: the node is leaving. */
 void pulse_stop(struct pulse *p);
 
-/* Another node has said in peer.hello, refused or not, that its leases last `lease_ms` by its
- * file. */
+/* Another node has said in peer.hello that its file sets leases of `lease_ms`. Call this even if
+ * that node is refused. */
 void pulse_on_hello(struct pulse *p, uint32_t node, uint32_t lease_ms);
 /* Another node has said in peer.hello which election_ms its file has. */
 void pulse_on_election_ms(struct pulse *p, uint32_t node, uint32_t election_ms);

@@ -29,7 +29,7 @@ struct member {
     bool ended_proposed;
 };
 
-/* Another node's settings by its peer.hello since this process began. */
+/* Another node's settings, as told in its peer.hello calls since this process began. */
 struct told_lease {
     uint32_t node; /* 0: this entry is free. */
     uint32_t last_ms, most_ms;
@@ -63,18 +63,18 @@ struct pulse {
     uint64_t allowed_ms;    /* and the part of missed_ms that the lease already allows for. */
     enum cause lapse_cause; /* Why the lease was lost, to be told; or CAUSE_NONE. */
     uint32_t lapse_ms;
-    uint64_t seen_ms; /* When the last renewal was sent whose pulse was applied here. */
-    /* The first position that the leader of `told_term` has told and this node has not applied, and
-     * since when; 0: there is none. */
+    uint64_t seen_ms; /* Sending time of the last renewal whose pulse was applied here. */
+    /* `told_position` is the first position that the leader of `told_term` has told and this node
+     * has not applied. `told_since_ms` is when it was told; 0 if there is no such position. */
     uint64_t told_position, told_term, told_since_ms;
     uint64_t join_sent_ms;
     uint64_t join_client, join_seq; /* Identify the NODE_UP that was sent then. */
     bool joining, join_under_way, stopped;
     bool crashed;        /* pulse_on_crash() was called, and this node has not come up since. */
-    uint64_t crashed_ms; /* When that ended an incarnation of this daemon; 0: it did not. */
+    uint64_t crashed_ms; /* When that call ended an incarnation of this daemon; 0: it did not. */
     bool monitor_hangs;  /* See look_at_monitor(). */
     unsigned period_ms;  /* Period of `timer`. */
-    uint64_t refusal;    /* Digest of the reason last logged why this node could not join. */
+    uint64_t refusal;    /* Digest of the last logged reason why this node could not join. */
     bool life_under_way; /* A COMMAND_NODE_LIFE is under way. */
     uint64_t seq;        /* Number of the last renewal sent, */
     uint64_t renewed_ms; /* and when it was sent. */
@@ -119,11 +119,12 @@ static inline struct member *pulse_member(struct pulse *p, uint32_t id)
 /* Get the number (`seq`) of a NODE_UP, when this node's copy has applied `index` and its clock says
  * `boot_ms`.
  *
- * It rises from join to join, across daemons too: a NODE_UP that a former daemon left under way
- * must not end the life of its successor. Each attempt also has a number of its own, since the
- * lease of a life is counted from the sending of the very attempt that began it. The index alone
- * stands still between two pulses: an attempt that was given up and is committed after all would be
- * taken for the last one, and its lease would end after the others had stopped waiting for it. */
+ * The number rises from join to join, across daemons too: a NODE_UP that a former daemon left under
+ * way must not end the life of its successor. Each attempt also has a number of its own, since the
+ * lease of a life is counted from the sending of the very attempt that began it. The index alone is
+ * not enough, because it does not change between two pulses. An abandoned attempt that is committed
+ * after all would be taken for the last attempt. Its lease would then end after the other nodes had
+ * stopped waiting for it. */
 static inline uint64_t pulse_join_number(uint64_t index, uint64_t boot_ms)
 {
     return (index + 1) << 24 | (boot_ms & 0xffffff); /* The clock's part repeats after 4.6 h. */
@@ -139,7 +140,8 @@ static inline void pulse_propose(struct pulse *p, const struct command *cmd, uns
 
 /* Get the life whose lease this node asks to renew; 0: none. */
 uint64_t pulse_life(const struct pulse *p);
-/* Get when renewal `seq` was sent; false: not by this process, or too long ago. */
+/* Get when renewal `seq` was sent. Returns false if this process did not send it, or sent it too
+ * long ago. */
 bool pulse_sent_time(const struct pulse *p, uint64_t seq, uint64_t *ret_ms);
 /* The renewal that was sent at `sent_ms` was accepted; the leases of its life last `lease_ms`. */
 void pulse_extend_lease(struct pulse *p, uint64_t sent_ms, uint32_t lease_ms);
@@ -158,8 +160,9 @@ const char *pulse_client_address(const struct pulse *p);
 void lease_length_step(struct pulse *p);
 /* Log if the file gives another length than the one in force. */
 void lease_length_log(const struct pulse *p);
-/* Get how often the lease of the present life is renewed, and how long before its end the monitor
- * ends everything: as in the file, but less if the lease is too short for that. */
+/* lease_length_pulse_ms() gets how often the lease of the present life is renewed.
+ * lease_length_guard_ms() gets how long before the end of the lease the monitor ends everything.
+ * Each returns the value in the file, or less if the lease is too short for that value. */
 unsigned lease_length_pulse_ms(const struct pulse *p);
 unsigned lease_length_guard_ms(const struct pulse *p, uint32_t lease_ms);
 
@@ -170,14 +173,14 @@ uint32_t renewal_flags_now(struct pulse *p, uint64_t now);
 
 /* -------------------------------------------------------------------- lead_leases.c */
 
-/* Take a renewal for the next pulse. A late one must not wait for that, since its node's lease may
- * be running out: then a pulse is proposed at once.
+/* Take a renewal for the next pulse. If the renewal is late, propose a pulse at once, since its
+ * node's lease may be running out.
  *
  * Invariant: if the last accepted renewal of a node is older than a pulse and a half, and a new one
- * has reached the leader, then a pulse with it is under way, or will be as soon as the present one
- * is applied; at once, if the leader has a long log to apply before that. So each leader that
- * commits anything after it has heard of a node has renewed that node's lease, and elections may
- * follow one another as quickly as they like. */
+ * has reached the leader, then a pulse with the new renewal is under way, or is proposed as soon as
+ * the present pulse is applied. If the leader must first apply a long log, it proposes the pulse at
+ * once. So each leader that commits anything after it has heard of a node has renewed that node's
+ * lease, no matter how quickly elections follow one another. */
 void lead_gather(struct pulse *p, const struct renewal *r);
 /* Tell a node that its renewal `r` was accepted: `r` is applied here, and the node has asked to be
  * told. */

@@ -19,7 +19,7 @@
 #define FILE_NAME "recover"
 enum {
     PROPOSE_TIMEOUT_MS = 10000,
-    VALID_MS = 60000, /* For so long a confirmation is valid if nothing has begun. */
+    VALID_MS = 60000, /* A confirmation expires after this time if nothing has begun. */
 };
 
 uint32_t recovery_confirm(const char *data_dir, uint32_t epoch, uint32_t highest, uint32_t lease_ms)
@@ -74,8 +74,8 @@ static uint32_t drop_file(const struct recovery *r, char **ret_why)
     return code;
 }
 
-/* Read what the file says after epoch and highest id. `*ret_valid`: stage 2 has been reached, or
- * there is still time for it. Returns false if the text is malformed. */
+/* Read what the file says after epoch and highest id. `*ret_valid` is true if stage 2 has been
+ * reached, or there is still time for it. Returns false if the text is malformed. */
 static bool read_rest(const char *text, bool *ret_valid, uint32_t *ret_lease_ms)
 {
     char boot[BOOT_ID_BYTES], here[BOOT_ID_BYTES];
@@ -147,7 +147,7 @@ static void proposed(uint32_t code, const struct reply *reply, void *data)
 {
     struct recovery *r = data;
 
-    r->proposed = false; /* Without an answer, it is proposed again when this node next leads. */
+    r->proposed = false; /* If no answer came, propose again when this node next leads. */
     if (code == 0 && reply->code != 0 && r->pending)
         log_error("recovery", "the cluster refuses the recovery: %s: %s", error_text(reply->code),
                   reply->detail);
@@ -171,7 +171,7 @@ uint32_t recovery_on_command(struct recovery *r, const struct command *cmd, uint
 {
     uint32_t code;
 
-    /* A refused command counts, too: then an earlier one has begun the epoch. */
+    /* A refused command counts, too: in that case an earlier command has begun the epoch. */
     if (cmd->kind != COMMAND_CLUSTER_RECOVER || !r->pending || reached < r->epoch)
         return 0;
     code = data_dir_set_epoch(r->folder, r->epoch);

@@ -1,6 +1,7 @@
 /* Lets this node go on without a majority that is lost for good (`holdfast cluster recover`).
  *
- * What an operator has confirmed is written down and done at the next start, in stages:
+ * The operator's confirmation is written to a file. The next start carries out the recovery, in
+ * stages:
  *
  *   0  nothing                 the old cluster, without quorum
  *   1  DATA/recover is there   -> the daemon ends, and is started again
@@ -11,23 +12,25 @@
  *   6  DATA/recover is gone    the new cluster
  *
  * Until stage 2 is complete, a confirmation is valid for one minute, and only in the same boot.
- * Later, if the machine was switched off or the daemon failed to start, a majority may have come
- * back and gone on. Then the file is removed, and the node takes part as before.
+ * After that time a majority may have come back and continued, for example while this machine was
+ * off or the daemon failed to start. So an expired file is removed, and the node takes part as
+ * before.
  *
  * A crash at any point leads to the old cluster or to the new one, never to a third. Invariant: the
- * file is there from stage 1 until stage 5 is durable, unless it was too old for stage 2, and each
- * start that finds it begins again at stage 2. Each stage can be done twice: waiting; forcing the
- * same configuration after the last entry; the command, which the state machine refuses for an
- * epoch that it has; the file. Until stage 6 no other node takes part: this node speaks in the new
- * epoch from the start that found the file, and only a leader that has applied stage 4 can add a
- * server, in a later turn of its loop than stages 5 and 6. A file for an epoch that DATA/epoch has
- * reached is done: it is removed and forces nothing.
+ * file is there from stage 1 until stage 5 is durable, unless it was too old for stage 2. Each
+ * start that finds the file begins again at stage 2. Each stage can be done twice: stage 2 waits
+ * again, stage 3 forces the same configuration after the last entry, the state machine refuses
+ * stage 4 for an epoch that it already has, and the remaining stages only write or remove a file.
+ * Until stage 6 no other node takes part. This node uses the new epoch from the moment its daemon
+ * starts and finds the file. Only a leader that has applied stage 4 can add a server, and it does
+ * so in a later turn of its loop than stages 5 and 6. If DATA/epoch has already reached the epoch
+ * of the file, the file is removed and forces nothing.
  *
  * Why nothing of the old epoch runs beside what the new one starts (docs/internals/consistency.md):
- * a lease ends L after the last request that was granted. No request was granted with this node's
- * help after its former process ended, which was before stage 2, and none without it, since the
- * majority was lost by then. Stage 2 is as long as a leader waits before it declares a silent node
- * down. Loop thread, except recovery_open(). */
+ * a lease ends L after the last request that was granted. This node's former process ended before
+ * stage 2. After that process ended, no request was granted with this node's help. None was granted
+ * without this node either, since the majority was already lost. Stage 2 is as long as a leader
+ * waits before it declares a silent node down. Loop thread, except recovery_open(). */
 #ifndef HOLDFAST_NODE_RECOVERY_H
 #define HOLDFAST_NODE_RECOVERY_H
 
@@ -64,7 +67,8 @@ uint32_t recovery_begin(const struct recovery *r, char **ret_why);
 /* This node leads: begin stage 4, if a recovery is to be done. */
 void recovery_on_lead(struct recovery *r, struct relay *relay, uint32_t self);
 /* A command was applied, and the state is now in epoch `reached`: do stages 5 and 6 if that is the
- * new one. Returns 0, or why the folder could not be written: then the daemon must not go on. */
+ * new one. Returns 0, or an error code if the folder could not be written. After an error the
+ * daemon must not go on. */
 uint32_t recovery_on_command(struct recovery *r, const struct command *cmd, uint32_t reached);
 
 #endif

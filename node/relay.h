@@ -2,9 +2,9 @@
  *
  * A change goes to the leader, here or on another node, and is tried again across changes of the
  * leader until its deadline. A command with a (client, sequence) is applied once, however often it
- * is sent (node/relay_changes.c); a command without one is harmless twice. A read waits until this
- * copy holds everything that was committed when the read began. All reads that wait share one
- * barrier.
+ * is sent (node/relay_changes.c); a command without one does no harm if it is applied twice. A read
+ * waits until this copy holds everything that was committed when the read began. All reads that
+ * wait share one barrier.
  *
  * Invariant of reads: a barrier that answers for a read was begun after that read. So a read joins
  * the next barrier, never the one under way. Loop thread. */
@@ -40,21 +40,22 @@ void relay_set_space(struct relay *relay, struct space *space);
 /* Take the cluster's time from `replica` (borrowed), to tell clients until when their calls may be
  * applied. */
 void relay_set_replica(struct relay *relay, const struct replica *replica);
-/* Get the latest time of cluster_call_ms() that this node knows to be reached. */
+/* Get the highest value of cluster_call_ms() that this node knows the cluster has reached. */
 uint64_t relay_now_ms(const struct relay *relay);
 
-/* Have `cmd` (copied) applied within `timeout_ms`. False: it is too large, and `done` is not
- * called. Else `done` is called exactly once, later: `code` 0 with the reply, or why there is none:
- * ERROR_CLUSTER_NO_QUORUM (no leader in all that time; a client's call was not done), ERROR_TIMEOUT
- * (`reply` has only a detail, which says whether a client's call may have been done),
- * ERROR_DISK_FULL. A client's call that may be in a log already ends CALL_MS_MAX after it was sent,
- * whatever `timeout_ms` is: see node/relay_changes.c. */
+/* Have `cmd` (copied) applied within `timeout_ms`. Returns false if `cmd` is too large; `done` is
+ * then not called. Otherwise `done` is called exactly once, later. If `code` is 0, `done` gets the
+ * reply. Otherwise `code` says why there is no reply: ERROR_CLUSTER_NO_QUORUM (no leader in all
+ * that time; a client's call was not done), ERROR_TIMEOUT (`reply` has only a detail, which says
+ * whether a client's call may have been done), ERROR_DISK_FULL. If a client's call may already be
+ * in a log, it ends CALL_MS_MAX after it was sent, whatever `timeout_ms` is: see
+ * node/relay_changes.c. */
 typedef void (*change_done)(uint32_t code, const struct reply *reply, void *data);
 bool relay_change(struct relay *relay, const struct command *cmd, unsigned timeout_ms,
                   change_done done, void *data);
 
-/* Call `done` when this copy is as new as the cluster was at this call; with ERROR_DISK_FULL if it
- * cannot become so, since this node's log waits for its disk. */
+/* Call `done` when this copy is as new as the cluster was at this call. If this copy cannot catch
+ * up because this node's log waits for its disk, `done` gets ERROR_DISK_FULL. */
 typedef void (*read_done)(uint32_t code, void *data);
 void relay_read(struct relay *relay, unsigned timeout_ms, read_done done, void *data);
 

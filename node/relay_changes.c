@@ -4,12 +4,14 @@
  * (groupmgr/state/session.c). Invariant: once a copy of a call may be in a log, all its copies
  * carry the same `until_ms`, and no copy is sent later than CALL_MS_MAX after that time was chosen.
  * As long as no copy can be in a log, for example while there is no leader, a call may wait as long
- * as its client likes. Each try gets a new `until_ms`. A try that arrives after that is refused, so
- * it is known not to be applied. A call that its client may repeat through other nodes (`again`)
- * always ends CALL_MS_MAX after it came here, since those nodes know nothing of each other's tries.
+ * as its client likes. Each try gets a new `until_ms`. A try that arrives after its `until_ms` is
+ * refused, so it is known not to be applied. A call that its client may repeat through other nodes
+ * (`again`) always ends CALL_MS_MAX after it came here, since those nodes know nothing of each
+ * other's tries.
  *
- * Below CALL_UNTIL_LEVEL commands cannot carry the time. It is then sent beside the command, and
- * the leader checks it. This leaves one gap: a copy that lies uncommitted in a log for a minute. */
+ * Below CALL_UNTIL_LEVEL commands cannot carry the time. The time is then sent beside the command,
+ * and the leader checks it. This leaves one gap: a copy that lies uncommitted in a log for a
+ * minute. */
 #include <assert.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -28,7 +30,7 @@
 enum { FORWARD_TIMEOUT_MS = 5000, DETAIL_BYTES_MAX = 255 };
 
 /* The leader stops reading a connection that has 1024 calls under way (net/rpc.h), and this node's
- * renewals of its lease go by the same one. So further changes wait here, in their order. */
+ * lease renewals use the same connection. So further changes wait here, in their order. */
 enum { FORWARDS_MAX = 1000, FORWARDS_REFILL = FORWARDS_MAX * 3 / 4 };
 
 enum change_state {
@@ -103,8 +105,8 @@ static void change_retry(struct change *ch, uint32_t code)
     relay_schedule_retry(ch->relay);
 }
 
-/* End a client's call without an answer, and tell its fate: it may have been done (`unknown`), or
- * was not. */
+/* End a client's call without an answer, and tell its fate. If `unknown` is true, the call may have
+ * been done; otherwise it was not done. */
 static void change_end_unanswered(struct change *ch, uint32_t code, bool unknown)
 {
     struct reply fate = {.code = code};
@@ -139,8 +141,8 @@ static void change_answered(struct change *ch, uint32_t code, const struct reply
             return;
         }
     }
-    /* A refusal for want of room is not remembered, so it does not stop an earlier copy that is
-     * still on its way. */
+    /* The cluster does not remember a refusal for lack of room, so it does not stop an earlier copy
+     * that is still on its way. */
     if (code == 0 && reply->code == RPC_S_SERVER_TOO_BUSY && ch->uncertain &&
         ch->dated != CHANGE_OWN) {
         ch->state = CHANGE_WAITING;
@@ -258,9 +260,10 @@ static void change_encode(struct change *ch, const struct command *cmd)
     ch->work = command_work(cmd, encoded.len);
 }
 
-/* Set the time in `cmd` until which it may be applied. It is to be sent at `clock_ms`. Returns
- * false if the change must not be sent now. Either this replica has not reached the level that the
- * client saw elsewhere, or the change is too old and changes_expire() will end it. */
+/* Set the time in `cmd` until which it may be applied. `clock_ms` is the time at which it will be
+ * sent. Returns false if the change must not be sent now. Either this replica has not reached the
+ * level that the client saw elsewhere, or the change is too old and changes_expire() will end
+ * it. */
 static bool change_date(struct change *ch, struct command *cmd, uint64_t clock_ms)
 {
     const struct relay *relay = ch->relay;
@@ -282,7 +285,7 @@ static bool change_date(struct change *ch, struct command *cmd, uint64_t clock_m
     return true;
 }
 
-/* Give a change a new time before a later try, unless an earlier one may be in a log. Returns
+/* Give a change a new time before a later try, unless an earlier try may be in a log. Returns
  * whether it may be sent now. */
 static bool change_date_anew(struct change *ch)
 {
@@ -386,8 +389,8 @@ void changes_send_waiting(struct relay *relay)
 }
 
 /* Take back the changes that were forwarded to a node other than `leader`. A leader that is frozen
- * or cut off answers nothing for as long as that lasts, so do not wait for it. The change may be in
- * the log by now; it can be repeated safely, see relay.h. */
+ * or cut off answers nothing until it recovers, so do not wait for it. The change may be in the log
+ * by now; it can be repeated safely, see relay.h. */
 void changes_recall(struct relay *relay, uint32_t leader)
 {
     for (struct change *ch = relay->changes; ch != NULL; ch = ch->next) {
@@ -411,7 +414,7 @@ void changes_expire(struct relay *relay, uint64_t now_ms)
         next = ch->next;
         bool is_call = ch->dated != CHANGE_OWN;
         bool unknown = ch->uncertain || ch->state != CHANGE_WAITING;
-        /* From then on every copy that is sent would be refused as too late. */
+        /* A call is hopeless once every further copy of it would be refused as too late. */
         bool hopeless = is_call && (unknown ? clock_ms - ch->dated_ms > CALL_MS_MAX
                                             : ch->again && clock_ms - ch->came_ms > CALL_MS_MAX);
         if (now_ms < ch->deadline_ms && !hopeless)
@@ -426,7 +429,7 @@ void changes_expire(struct relay *relay, uint64_t now_ms)
 
 void changes_abort(struct relay *relay, uint32_t code)
 {
-    /* Each end takes one out of the list. */
+    /* Each change_end() takes one change out of the list. */
     while (relay->changes != NULL)
         change_end(relay->changes, code, NULL); /* NOLINT(clang-analyzer-unix.Malloc) */
 }
@@ -495,7 +498,7 @@ void relay_serve_propose(struct relay *relay, struct rpc_request *request,
     uint64_t until_ms = 0;
     if (value_get_uint(params, "until_ms", &until_ms) && until_ms != 0 &&
         until_ms < relay_now_ms(relay)) {
-        /* The state machine answers the same from CALL_UNTIL_LEVEL on. */
+        /* At CALL_UNTIL_LEVEL or above, the state machine gives the same answer. */
         struct reply late = {.code = RPC_S_CALL_FAILED_DNE, .detail = "it came too late"};
         answer_forwarded(relay, request, &late);
         return;

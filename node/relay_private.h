@@ -40,7 +40,7 @@ struct relay {
 enum { RELAY_RETRY_MS = 20 };
 
 void relay_schedule_retry(struct relay *relay);
-/* Clock for the age of calls: clock_boot_ms() with this machine's pauses, during which the other
+/* Clock for the age of calls: clock_boot_ms() plus this machine's pauses, during which the other
  * nodes go on counting. */
 uint64_t relay_clock_ms(struct relay *relay);
 

@@ -13,10 +13,10 @@
 
 enum {
     BARRIER_TIMEOUT_MS = 5000,
-    LEADERLESS_MS_MAX = 4500, /* So a command that reads ends in 5 s, with its own start. */
-    /* A log that has waited for its disk for so long will not go on in a moment. */
+    LEADERLESS_MS_MAX = 4500, /* Lets a reading command end within 5 s, start-up included. */
+    /* A log that has waited this long for its disk is stalled: it will not continue soon. */
     STALLED_MS = 5000,
-    STALLED_READ_MS = 1000, /* On a stalled log a read waits only so long for this copy. */
+    STALLED_READ_MS = 1000, /* Longest wait of a read for this copy if the log is stalled. */
 };
 
 struct read {
@@ -218,7 +218,8 @@ void reads_expire(struct relay *relay, uint64_t now_ms)
     bool no_leader = relay->consensus == NULL || consensus_leader(relay->consensus) == 0;
     uint32_t code = no_leader ? ERROR_CLUSTER_NO_QUORUM : ERROR_TIMEOUT;
 
-    /* An election takes far less time: a caller wants to know soon that there is no majority. */
+    /* Give up early if there is no leader: an election takes far less than LEADERLESS_MS_MAX, and a
+     * caller wants to know soon that there is no majority. */
     uint64_t patience_ms = no_leader ? LEADERLESS_MS_MAX : UINT64_MAX;
 
     list_expire(&relay->waiting, now_ms, patience_ms, code);
@@ -276,9 +277,9 @@ void relay_serve_barrier(struct relay *relay, struct rpc_request *request)
     b->request = request;
     /* The asking node's reads must see what was committed when this request came; the barrier
      * proves that this node still led then. The message that carried the barrier has told the
-     * asking node that this much is committed, so it need not wait for the next message. Until an
-     * entry of this term is applied, a former leader may have acknowledged more than is applied
-     * here: then the barrier's own position counts. */
+     * asking node that this position is committed, so that node need not wait for the next message.
+     * Until an entry of this term is applied, a former leader may have acknowledged more than is
+     * applied here: then the barrier's own position counts. */
     if (consensus_is_settled(relay->consensus))
         b->position = consensus_position(relay->consensus);
     consensus_barrier(relay->consensus, &b->proposal);

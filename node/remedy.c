@@ -11,7 +11,8 @@
 #define REPLACE JOIN " --replace"
 #define CREATE "`holdfast cluster create"
 
-/* Written by the image's entrypoint. There the command needs a container of its own. */
+/* Configuration file that the image's entrypoint writes. With that image, a recommended command
+ * must run in a container of its own. */
 static const char container_path[] = "/run/holdfast/holdfast.conf";
 
 /* Append a path as a shell takes it: quoted if it has to be. */

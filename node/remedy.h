@@ -4,12 +4,13 @@
 
 #include "node/config.h"
 
-/* Get `message` with the command that it recommends as it must be typed on this machine. Another
- * node may have written the message, and does not know where this node's configuration file is. To
- * free. */
+/* Get a copy of `message` in which the recommended command is written as it must be typed on this
+ * machine. Another node may have written the message, and does not know where this node's
+ * configuration file is. The caller frees the result. */
 char *remedy_here(const char *message, const struct config *config);
 
-/* As remedy_here(). A message without a remedy gets the one for lost data: come back empty. */
+/* As remedy_here(). If the message has no remedy, add the remedy for lost data: rejoin with an
+ * empty folder. */
 char *remedy_for_lost_data(const char *message, const struct config *config);
 
 #endif

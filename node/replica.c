@@ -188,8 +188,8 @@ static void name_voters(const struct replica *r, const struct ballot *b, uint64_
                                     replica_label(r, b->votes[i].node).text);
 }
 
-/* Get the place of `node` among the deviants. A new one takes a free place, or else that of the
- * node with the lowest id among those that are no longer members. NULL: members have all places. */
+/* Get the place of `node` among the deviants. A new deviant takes a free place, or else the place
+ * of the former member with the lowest id. Returns NULL if members have all places. */
 static uint32_t *deviant_place(struct replica *r, uint32_t node)
 {
     uint32_t *place = NULL;
