@@ -1,8 +1,8 @@
 /* A rehearsal: what would happen if these commands came now?
  *
  * The real rules run on a copy of the state. Its nodes are ideal: resources start and stop at once,
- * and fail only on request. Time jumps from one deadline to the next, up to a horizon. Pure, as all
- * of groupmgr; the same copy and commands give the same rehearsal. */
+ * and fail only on request. Time jumps from one deadline to the next, up to a horizon. A rehearsal
+ * is pure, like all of groupmgr: the same copy and commands give the same rehearsal. */
 #ifndef HOLDFAST_GROUPMGR_REHEARSE_H
 #define HOLDFAST_GROUPMGR_REHEARSE_H
 
@@ -14,7 +14,7 @@ enum {
 };
 
 struct rehearsal {
-    uint64_t horizon_ms;   /* In the copy's time, from its last stamp on. */
+    uint64_t horizon_ms;   /* Measured in the copy's time, starting at its last stamp. */
     unsigned commands_max; /* Limit on applied commands of all kinds: bounds the work. */
     /* Called for each change, `after_ms` after the beginning; `e` is borrowed. May be NULL. */
     void (*changed)(const struct event *e, uint64_t after_ms, void *data);
@@ -32,7 +32,7 @@ struct rehearsal_result {
     enum rehearsal_end end;
     uint64_t after_ms; /* From the beginning to the last command. */
     uint64_t next_ms;  /* From the beginning to the next deadline; UINT64_MAX: none. */
-    unsigned commands; /* Number of commands applied, the given ones too. */
+    unsigned commands; /* Number of commands applied, including the given ones. */
 };
 
 /* Apply `commands` to `copy`, in this order and at the same time. Then let time pass until the

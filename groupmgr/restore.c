@@ -163,7 +163,7 @@ uint32_t cluster_read(const struct value *v, struct cluster **ret)
         cluster_free(c);
         return ERROR_INVALID_DATA;
     }
-    agenda_renew(c); /* Now, so that the loop thread need not do it. */
+    agenda_renew(c); /* Renew the agendas now, so that the loop thread need not do it. */
     *ret = c;
     return 0;
 }

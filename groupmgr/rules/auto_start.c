@@ -16,8 +16,9 @@
 
 enum { BUSY_RETRY_MS = 1000 };
 
-/* Queue the start of a group for which its owner has no room, or which must keep away from another
- * group there. This replaces a queued move: what matters now is only that the group runs. */
+/* Queue the start of `g`. Either its owner has no room for it, or it must keep away from another
+ * group on that node. The start replaces a queued move: what matters now is only that the group
+ * runs. */
 static void start_wait(struct cluster *c, struct group_record *g, enum cause cause)
 {
     const struct operation *op = &g->group.operation;
@@ -40,8 +41,9 @@ bool start_admit(struct cluster *c, struct group_record *g, enum cause cause)
     return false;
 }
 
-/* Start `g` on a node that may own it, since its owner no longer may: the possible owners were
- * changed while the group was down. If there is no such node now, the group waits for one. */
+/* Start `g` on a node that may own it, because its present owner is no longer allowed to: the
+ * possible owners were changed while the group was down. If there is no such node now, the group
+ * waits for one. */
 static void start_elsewhere(struct cluster *c, struct group_record *g, enum cause cause)
 {
     struct question q = {.not_this = g->owner};
@@ -69,7 +71,7 @@ static void start_now(struct cluster *c, struct group_record *g, enum operation_
     plan_start_wanted(c, g, cause);
 }
 
-/* Get why the cluster must not start the group; CAUSE_NONE: it may. */
+/* Get the reason why the cluster must not start the group, or CAUSE_NONE if it may start it. */
 static enum cause start_refusal(const struct group *g)
 {
     return g->priority == PRIORITY_DISABLED ? CAUSE_PRIORITY_DISABLED : g->held;
@@ -104,7 +106,7 @@ void group_start(struct cluster *c, struct group_record *g, enum operation_kind 
 
 void start_due(struct cluster *c, struct group_record *g)
 {
-    /* From TURNS_LEVEL on, a group without a start delay has only waited for its turn. */
+    /* At TURNS_LEVEL or higher, a group without a start delay has only waited for its turn. */
     bool was_delayed = g->group.group_start_delay_ms > 0 || c->level < TURNS_LEVEL;
     enum cause cause = was_delayed ? CAUSE_START_DELAY : CAUSE_PERSISTENT_STATE;
 
@@ -124,7 +126,8 @@ void start_due(struct cluster *c, struct group_record *g)
     start_now(c, g, OPERATION_ONLINE, cause);
 }
 
-/* Return whether the owner now has a group that `g`, which did not run, must keep away from. */
+/* Return whether `g` must keep away from a group that is now on its owner. Such a group may have
+ * come while `g` did not run. */
 static bool is_kept_away(const struct cluster *c, const struct group_record *g)
 {
     return c->settings.enforced_anti_affinity != 0 && class_list_others(&g->apart, g, g->owner) > 0;

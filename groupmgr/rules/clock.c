@@ -13,7 +13,7 @@ uint64_t cluster_setback_ms(const struct cluster *c)
     return c->level >= TURN_LEVEL ? TURN_MS : UINT64_MAX;
 }
 
-/* Set each of `moments` that is later than now to now. Returns whether there was one. */
+/* Limit each of `moments` to the present time. Returns whether any of them was in the future. */
 static bool moments_cap(const struct cluster *c, uint64_t *const moments[], size_t count)
 {
     bool changed = false;

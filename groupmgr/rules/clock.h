@@ -1,18 +1,19 @@
 /* Keeps the cluster's time, which can go forward and back.
  *
  * The cluster's time is the wall clock of the leader, which stamps each command with it. If that
- * clock is ahead, the time follows it at once. Once the clock of this leader or the next one is
- * right again, the time goes back to it. A stamp that is behind by TURN_MS or less does not turn
- * the time back: the time stands still, since the clocks of two nodes are never quite the same.
+ * clock is ahead, the time follows it at once. The time goes back when the leader's clock is
+ * corrected, or when a new leader has a correct clock. A stamp that is behind by TURN_MS or less
+ * does not turn the time back: the time stands still, since the clocks of two nodes are never quite
+ * the same.
  *
- * Nothing waits longer because the time goes back: what is due in a minute is still due in a
- * minute, and nothing in the state has happened later than now. Only clients' calls need a time
- * that never goes back, since a copy of a call that has expired must stay expired. That is
+ * When the time goes back, no wait gets longer: a timer that was due in a minute is still due in a
+ * minute. No event in the state is left with a time in the future. Only clients' calls need a time
+ * that never goes back, since a copy of a call that has expired must stay expired. They use
  * cluster_call_ms(): the cluster's time plus all steps by which it ever went back.
  *
- * Below TURN_LEVEL the time never goes back. A leader whose clock is behind then counts on from the
- * cluster's time (consensus/propose.c). Stamps from its own clock would stop the time until that
- * clock caught up. */
+ * Below TURN_LEVEL the time never goes back. A leader whose clock is behind then continues counting
+ * from the cluster's time (consensus/propose.c). Stamps from its own clock would stop the time
+ * until that clock caught up. */
 #ifndef HOLDFAST_GROUPMGR_RULES_CLOCK_H
 #define HOLDFAST_GROUPMGR_RULES_CLOCK_H
 

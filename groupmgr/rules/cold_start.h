@@ -3,12 +3,12 @@
  * IgnorePersistentStateOnStartup).
  *
  * After a power cut the state still calls hosts Up, since no majority was left to declare them
- * down. But it shows that none of their leases was renewed in time. That is enough for a cold
- * start, and those hosts are *presumed down*: when their lives end, their groups wait and are held
- * back like the others. If one of them renews its lease after all, the cold start is over.
+ * down. But the state also shows that none of their leases was renewed in time. That is enough for
+ * a cold start, and those hosts are *presumed down*: when their lives end, their groups wait and
+ * are held back like the others. If one of them renews its lease after all, the cold start is over.
  *
  * Invariant: the presumption ends no life and starts nothing; it only delays or prevents starts. So
- * it may go by the stamps of the log, which are a wall clock's. */
+ * it is safe to base it on the stamps of the log, although they come from a wall clock. */
 #ifndef HOLDFAST_GROUPMGR_RULES_COLD_START_H
 #define HOLDFAST_GROUPMGR_RULES_COLD_START_H
 
@@ -29,10 +29,10 @@ bool group_awaits_hold(const struct cluster *c, const struct group_record *g);
 /* Decide whether `g`, which does not run, must stay offline until a client starts it. */
 void cold_start_hold(struct cluster *c, struct group_record *g);
 
-/* Begin the wait for owners, or end it if no other node is awaited. Call this when a node came,
- * went or was evicted. */
+/* Begin the wait for owners, or end it if no other node is awaited. Call this when a node has come
+ * up, gone down or been evicted. */
 void forming_update(struct cluster *c, bool cold_start);
-/* End the wait for owners: place the groups without a live one. */
+/* End the wait for owners: place the groups that have no live owner. */
 void forming_due(struct cluster *c);
 
 #endif

@@ -92,8 +92,8 @@ bool start_is_vain(const struct resource_record *r)
 
 bool wait_is_over(const struct cluster *c, const struct resource_record *r)
 {
-    /* Nothing starts on a node that is down: its groups start elsewhere, or when it is back. Nor
-     * does a resource start on a node that may not own it. */
+    /* Nothing starts on a node that is down: its groups start elsewhere, or when it is back. A
+     * resource also does not start on a node that may not own it. */
     if (c->level >= ABLE_NODES_LEVEL &&
         (!node_is_up(group_record(r->resource.group)->owner) ||
          !resource_possible_on(&r->resource, r->resource.group->owner)))
@@ -110,8 +110,8 @@ bool operation_is_busy(const struct group_record *g)
 
         if (resource_is_pending(r))
             return true;
-        /* An operation on one resource does not wait for the plans of others: the plan
-         * of that resource already waits for those that it needs. */
+        /* An operation on one resource does not wait for the plans of others: the plan of that
+         * resource already waits for the resources that it needs. */
         if ((only == 0 || only == r->resource.id) &&
             (r->plan != PLAN_NONE || r->resource.restart_at_ms != 0))
             return true;
@@ -121,8 +121,8 @@ bool operation_is_busy(const struct group_record *g)
 
 /* ------------------------------------------------------------------- walk */
 
-/* Give up starts that wait for a provider which is not coming. Repeat until none is given up,
- * since these resources may be providers themselves. */
+/* Give up starts that wait for a provider which is not coming. Repeat until a pass gives up no more
+ * starts, since these resources may be providers themselves. */
 static void drop_vain_starts(struct cluster *c, struct group_record *g)
 {
     bool dropped;
@@ -142,7 +142,7 @@ static void drop_vain_starts(struct cluster *c, struct group_record *g)
 }
 
 /* Plan again the starts that drop_vain_starts() gave up, if their providers are coming now. Repeat
- * until none is planned, since these resources may be providers themselves. */
+ * until a pass plans no more starts, since these resources may be providers themselves. */
 static void end_waits(struct cluster *c, struct group_record *g)
 {
     bool ended;
@@ -174,8 +174,8 @@ static void walk(struct cluster *c, struct group_record *g)
     }
 }
 
-/* Do what follows once nothing is under way: change the owner, end the operation or begin a
- * queued one. Returns true if the group must be walked again. */
+/* Take the group's next step once nothing is under way: change the owner, end the operation or
+ * begin a queued one. Returns true if the group must be walked again. */
 static bool follow_up(struct cluster *c, struct group_record *g)
 {
     if (!operation_runs(&g->group.operation))

@@ -13,7 +13,8 @@
 void plan_set(struct cluster *c, struct resource_record *r, enum plan plan, enum cause cause);
 /* Plan to stop all that runs; forget every planned start and restart. */
 void plan_stop_all(struct cluster *c, struct group_record *g, enum cause cause);
-/* Plan to start all that is wanted online and is not; forget every planned stop. */
+/* Plan to start each resource that is wanted online but is not Online; forget every planned
+ * stop. */
 void plan_start_wanted(struct cluster *c, struct group_record *g, enum cause cause);
 /* True if the planned stop or start of `r` may happen now. */
 bool resource_may_stop(const struct resource_record *r);
@@ -23,8 +24,9 @@ bool resource_may_start(const struct resource_record *r);
  * such resources behind. */
 bool start_is_vain(const struct resource_record *r);
 bool wait_is_over(const struct cluster *c, const struct resource_record *r);
-/* True if the group's operation is not done yet: a resource of the group is pending, or a resource
- * that the operation is about is planned to start or stop, or about to restart. */
+/* True if the group's operation is not done yet. It is not done while any resource of the group is
+ * pending, or while a resource that the operation applies to has a start, stop or restart
+ * planned. */
 bool operation_is_busy(const struct group_record *g);
 /* Start and stop what dependencies allow now, end the operation if it is done, begin the next one,
  * and update the group's state. Idempotent. */

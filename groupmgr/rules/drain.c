@@ -44,8 +44,8 @@ bool group_relocate(struct cluster *c, struct group_record *g, const struct deci
     }
     placement_plan(c, g, d);
     group_give(c, g, d->host, cause);
-    /* Start a parked group, which has only waited for a node. Any other group that is all Offline
-     * may be so for another reason, and only changes its owner. */
+    /* Start a parked group, which has only waited for a node. Any other idle group may be Offline
+     * for a different reason, so it only changes its owner. */
     if (parked)
         group_start(c, g, OPERATION_FAILOVER, cause);
     return parked;
@@ -65,9 +65,9 @@ void drain_wake(struct node_record *n)
 }
 
 /* Get how many groups a drain moves at once. A node that stops waits for its drain for a minute at
- * most, and then the remaining groups go all at once. With the usual limit, these would be most
- * groups of a node that has thousands, since a move takes as long as its services need. So for a
- * node that stops, the limit grows with the number of its groups. */
+ * most, and then the remaining groups go all at once. A move takes as long as its services need.
+ * With the usual limit, a node with thousands of groups would still have most of them after that
+ * minute. So for a node that stops, the limit grows with the number of its groups. */
 static unsigned drain_moves_max(const struct cluster *c, const struct node_record *n)
 {
     enum { SINCE_LEVEL = 3, GROUPS_EACH = 256 };
@@ -153,8 +153,8 @@ static bool drain_lets_remain(const struct node_record *n)
 }
 
 /* Count the moves of the drain that are under way: of groups that `n` still owns, and of groups
- * that their targets own already. Only checks of the state count them anew; the rules read the same
- * number from `agenda.moves_away`. */
+ * that their targets own already. Only the checks of the state use this count; the rules read the
+ * same number from `agenda.moves_away`. */
 static unsigned drain_moves(const struct node_record *n)
 {
     unsigned moves = 0;
@@ -193,8 +193,8 @@ static struct node_record *drain_host(struct cluster *c, const struct node_recor
     return placement_choose(c, g, &q, ret);
 }
 
-/* Return whether no node can take the group until a node or the group itself changes: to ask again
- * before that is useless. */
+/* Return whether the group is stuck: no node can take it until a node or the group itself changes.
+ * Asking again before such a change is useless. */
 static bool is_stuck(const struct decision *d)
 {
     for (unsigned i = 0; i < d->candidate_count; i++)
@@ -203,8 +203,8 @@ static bool is_stuck(const struct decision *d)
     return true;
 }
 
-/* Move `g` away, unless `moves_max` moves are under way already. Returns false if `g` could not go
- * now even below that limit. */
+/* Move `g` away, unless `moves_max` moves are under way already. Returns false if something other
+ * than that limit keeps `g` from moving now. */
 static bool drain_move_group(struct cluster *c, struct node_record *n, struct group_record *g,
                              unsigned *moves, unsigned moves_max)
 {
@@ -238,7 +238,7 @@ static enum cause remain_cause(const struct node_record *n, const struct group_r
     return drain_lets_remain(n) && group_is_locked(g) ? CAUSE_LOCKED : CAUSE_NO_OTHER_NODE;
 }
 
-/* Record for each group that stays on `n` why it does. */
+/* Record the reason for each group that stays on `n`. */
 static void drain_fail(struct cluster *c, struct node_record *n)
 {
     unsigned count;
@@ -250,12 +250,12 @@ static void drain_fail(struct cluster *c, struct node_record *n)
     drain_enter(c, n, DRAIN_FAILED, CAUSE_DRAIN_FAILED);
 }
 
-/* End the drain of `n` if it is completed or has failed. `moves` are under way, and `stuck` groups
- * cannot go. */
+/* End the drain of `n` if it is completed or has failed. `moves` is the number of moves under way,
+ * and `stuck` is the number of groups that cannot leave. */
 static void drain_conclude(struct cluster *c, struct node_record *n, unsigned moves, unsigned stuck)
 {
-    /* A group that returns if its move fails counts as gone only when it has arrived at its
-     * target. */
+    /* If groups return to `n` after a failed move, a group counts as gone only when it has arrived
+     * at its target. */
     bool is_empty = n->group_count == 0 && (moves == 0 || !drain_lets_remain(n));
     bool is_over = moves == 0 && stuck > 0 && stuck == n->group_count;
 
@@ -292,8 +292,8 @@ void drain_run(struct cluster *c, struct node_record *n)
 
 /* ---------------------------------------------------------------- progress */
 
-/* Return whether a group that a drain took from `from` will not come back there by itself: it is
- * back, it never left, or that node is gone. */
+/* Return whether `g` no longer has to return to the drained node `from`: `g` is back, `g` never
+ * left, or `from` is gone. */
 static bool is_return_over(const struct group_record *g, const struct node_record *from)
 {
     if (g->owner == from)
@@ -301,8 +301,8 @@ static bool is_return_over(const struct group_record *g, const struct node_recor
     return group_rests(g) && !from->node.paused && !node_can_host(from);
 }
 
-/* Wake the drain that took the group from a node, if the group's move has ended. Forget that node
- * if the group will not return to it. */
+/* If the group's move has ended, wake the drain of the node that the group was taken from. If the
+ * group will not return to that node, forget the node. */
 static void tell_drained_node(struct cluster *c, struct group_record *g)
 {
     struct node_record *from = find_node(c, g->group.drained_from);

@@ -5,9 +5,9 @@
 #include "groupmgr/rules/window.h"
 #include "groupmgr/state/predicates.h"
 
-/* Delay after which a due failback is tried again, if it could not begin because the group is busy
- * or locked, or because enough groups are moving. Normally it begins as soon as one of these
- * changes: the timer is for changes that do not wake it. */
+/* Delay before a due failback is tried again. A failback cannot begin while the group is busy or
+ * locked, or while too many groups are moving. Normally it begins as soon as that obstacle is gone.
+ * The timer covers the changes that do not wake the failback. */
 enum { FAILBACK_RETRY_MS = 60 * 1000 };
 
 static uint64_t group_window_wait_ms(const struct cluster *c, const struct group *g)
@@ -26,8 +26,8 @@ static void failback_set(struct cluster *c, struct group_record *g, uint64_t in_
     group_index(c, g);
 }
 
-/* Plan the failback for now or for when the window opens; forget it if there is no reason for
- * one. */
+/* Plan the failback for now, or for the time when the window opens. If the group has no reason to
+ * fail back, forget the failback. */
 static void wish_plan(struct cluster *c, struct group_record *g)
 {
     struct node_record *target = failback_target(c, g);
@@ -85,13 +85,12 @@ void failback_progress(struct cluster *c, struct group_record *g)
 
 /* ------------------------------------------------------------- moving back */
 
-/* Return whether `g` is to come back to `n` and may do so now. */
+/* Return whether `g` should return to `n` and may do so now. */
 static bool comes_to(const struct cluster *c, const struct group_record *g,
                      const struct node_record *n)
 {
-    /* A group whose owner is down belongs to rescue.c, which also starts what it moves. A
-     * failback would only bring the group here, and nothing would start it although it is wanted
-     * online. */
+    /* Leave a group whose owner is down to rescue.c, which both moves and starts it. A failback
+     * would only bring the group here, and nothing would start it although it is wanted online. */
     if (g->owner == n || !node_is_up(g->owner))
         return false;
     if (g->group.drained_from == n->node.id)
@@ -130,7 +129,7 @@ void failback_run(struct cluster *c, struct node_record *n)
 
 /* ------------------------------------------------------------------ resume */
 
-/* Return whether `n` stands before the present owner in the list of preferred owners. */
+/* Return whether `n` comes before the present owner in the list of preferred owners. */
 static bool is_preferred_to_owner(const struct group_record *g, const struct node_record *n)
 {
     for (unsigned i = 0; i < g->group.preferred_count; i++) {

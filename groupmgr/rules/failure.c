@@ -16,8 +16,8 @@
 
 /* ---------------------------------------------------------------- windows */
 
-/* Count one more event in the period that began with the first one. False, and nothing is counted,
- * if `max` events have happened in it. */
+/* Count one more event in the period that began with the first event. If the period already has
+ * `max` events, count nothing and return false. */
 static bool window_take(unsigned *count, uint64_t *since_ms, uint64_t now_ms, uint64_t period_ms,
                         uint32_t max)
 {
@@ -104,15 +104,16 @@ void counters_reset(struct cluster *c, struct group_record *g)
 /* --------------------------------------------------------------- recovery */
 
 /* Stop and start again the dependents of `r` that have no other provider, and then their
- * dependents. A dependent that still has another provider is checked again when that one stops. */
+ * dependents. If a dependent still has another provider, it is checked again when that provider
+ * stops. */
 static void dependents_cycle(struct cluster *c, struct resource_record *r)
 {
     assert(!resource_supports(r));
     for (unsigned i = 0; i < r->dependent_count; i++) {
         struct resource_record *d = r->dependents[i];
 
-        /* A dependent that is already to stop, or to stop and start, has been handled before,
-         * with its own dependents. */
+        /* If a stop is already planned for a dependent (with or without a start after it), that
+         * dependent and its own dependents have been handled before. */
         if (!resource_runs(d) || (d->plan & PLAN_STOP) != 0 ||
             resource_is_provided(d, resource_supports))
             continue;
@@ -188,7 +189,8 @@ static enum cause owner_leave(struct cluster *c, struct group_record *g)
 }
 
 /* Return whether the monitor ended a service that had not failed, because its node had lost its
- * lease. The node was not declared down: there was no majority for that, or it was back in time. */
+ * lease. The node was not declared down: either no majority existed to do that, or the node came
+ * back in time. */
 static bool ended_with_lease(const struct cluster *c, const struct resource *res)
 {
     enum { SINCE_LEVEL = 3 };
@@ -197,8 +199,8 @@ static bool ended_with_lease(const struct cluster *c, const struct resource *res
            res->status_code == ERROR_CLUSTER_NODE_DOWN;
 }
 
-/* Choose the next step of recovery: restart, failover, nothing. Returns the step that was taken,
- * or why there was none left. */
+/* Choose the next step of recovery: restart, failover, nothing. Returns the step that was taken, or
+ * the reason why no step was left. */
 static enum cause recovery_choose(struct cluster *c, struct resource_record *r)
 {
     struct resource *res = &r->resource;
@@ -255,7 +257,7 @@ void resource_fails(struct cluster *c, struct resource_record *r, enum cause cau
     if (cause == CAUSE_CANNOT_ONLINE_HERE)
         refusal_add(c, r, r->resource.group->owner);
     resource_enter_failed(c, r, cause, code, text);
-    /* The resource was to stop, and it has ended, though not in order: go on with the plan. */
+    /* A stop was planned, and the resource has ended, although not cleanly: go on with the plan. */
     if (was_to_stop) {
         verdict_record(c, r, CAUSE_WAS_STOPPING);
         return;
@@ -277,7 +279,7 @@ void resource_recover(struct cluster *c, struct resource_record *r)
         return;
     dependents_cycle(c, r);
     group_touch(c, g, r->resource.why.cause);
-    /* If the group is leaving for another node, what is wanted of it starts there. */
+    /* If the group is leaving for another node, its wanted resources start on that node. */
     if (r->plan != PLAN_NONE || r->resource.restart_at_ms != 0 || operation_is_leaving(g))
         return;
     plan_set(c, r, PLAN_NONE, CAUSE_NONE); /* The resource no longer waits for a provider. */
@@ -331,7 +333,7 @@ static void start_elsewhere(struct cluster *c, struct resource_record *r)
     struct group_record *g = group_record(r->resource.group);
     enum cause verdict;
 
-    if (operation_is_leaving(g)) /* What is wanted of the group starts where it goes. */
+    if (operation_is_leaving(g)) /* The group's wanted resources start on its new owner. */
         return;
     plan_set(c, r, PLAN_NONE, CAUSE_NONE);
     verdict = owner_leave(c, g);
@@ -346,7 +348,7 @@ void restart_due(struct cluster *c, struct resource_record *r)
         assert(c->level < RETRY_FAILED_LEVEL); /* The group of `r` has changed its owner. */
         return;
     }
-    if (r->resource.maintenance) /* Maintenance has begun since; its end recovers the resource. */
+    if (r->resource.maintenance) /* Now in maintenance: it is recovered when maintenance ends. */
         verdict_record(c, r, CAUSE_IN_MAINTENANCE);
     else if (is_excluded_here(c, r))
         start_elsewhere(c, r);

@@ -80,12 +80,13 @@ void fencing_begin(struct cluster *c, struct node_record *n, bool power_on)
 
 void fencing_on_death(struct cluster *c, struct node_record *n, enum cause cause)
 {
-    enum { SINCE_LEVEL = 3 }; /* Below it, groups still wait if an earlier fencing failed. */
+    /* Below SINCE_LEVEL, the groups of a stopped node still wait if an earlier fencing failed. */
+    enum { SINCE_LEVEL = 3 };
     bool under_way = node_is_being_fenced(n);
 
     assert(node_is_up(n));
     if (cause == CAUSE_NODE_STOPPED) {
-        /* The node's own word that nothing runs there is as good as fencing. */
+        /* The node itself confirms that it runs nothing, which is as good as fencing. */
         if (under_way)
             fencing_enter(c, n, FENCING_NONE, CAUSE_FENCING_CANCELLED, NULL);
         else if (c->level >= SINCE_LEVEL)

@@ -4,8 +4,8 @@
  *                 |  `---> FAILED -> UNDER_WAY (again)
  *                 `-> NONE (it stopped by itself)        all -> NONE: NODE_UP
  *
- * The leader reads from the state what is to be done (node/fence.h) and keeps no other record, so a
- * new leader can go on.
+ * The leader reads the next step from the state (node/fence.h) and keeps no other record, so a new
+ * leader can continue the fencing.
  *
  * Invariant: fencing switches off only the incarnation for which it began. It begins for the
  * present incarnation only, and while it is under way no other incarnation can begin (NODE_UP is
@@ -24,12 +24,12 @@
 #include "groupmgr/state/record.h"
 
 const char *fencing_fault(const struct cluster *c, const struct node_record *n);
-/* Begin to fence `n`, which is about to be marked as down, if it has fence devices. If `n` says
- * that it has stopped, it needs no fencing. */
+/* Begin to fence `n` if it has fence devices. Call this just before `n` is marked as down. If `n`
+ * says that it has stopped, it needs no fencing. */
 void fencing_on_death(struct cluster *c, struct node_record *n, enum cause cause);
 /* Forget the fencing of the last life of `n`, because its next life begins. */
 void fencing_forget(struct node_record *n);
-/* Begin to fence `n`. `power_on`: it is switched on again afterwards. */
+/* Begin to fence `n`. If `power_on` is true, `n` is switched on again afterwards. */
 void fencing_begin(struct cluster *c, struct node_record *n, bool power_on);
 /* Record that `n` is off, and let its groups go on elsewhere, even if its lease has not ended.
  * `text` may be NULL. */

@@ -29,8 +29,8 @@ void node_leave(struct cluster *c, struct node_record *n, enum cause cause)
 {
     assert(node_is_up(n));
     n->node.leaving = false;
-    /* If the node is paused and drained, keep that: its groups come back when it is resumed,
-     * however often it restarts before. */
+    /* If the node is paused and drained, keep its drain state: its groups come back when it is
+     * resumed, even if it restarts several times first. */
     if (!n->node.paused || n->node.drain != DRAIN_COMPLETED)
         drain_end(c, n);
     if (!n->node.paused)
@@ -42,8 +42,8 @@ void node_leave(struct cluster *c, struct node_record *n, enum cause cause)
  * are. */
 static void group_unpark(struct cluster *c, struct group_record *g, enum cause cause)
 {
-    placement_nowhere_forget(
-        c, g); /* Needed for groups that have failed here, too: see group_park(). */
+    /* Groups that failed on this node need this too: see group_park(). */
+    placement_nowhere_forget(c, g);
     if (g->group.placement.why.cause != CAUSE_WAITS_FOR_NODE)
         return;
     placement_settle(c, g, cause);

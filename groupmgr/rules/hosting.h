@@ -1,4 +1,4 @@
-/* Consequences for groups when a node can host again, or can no longer. */
+/* Consequences for groups when a node becomes able or unable to host them. */
 #ifndef HOLDFAST_GROUPMGR_RULES_HOSTING_H
 #define HOLDFAST_GROUPMGR_RULES_HOSTING_H
 
@@ -15,8 +15,8 @@ void node_for_groups(struct cluster *c, struct node_record *n,
  * `n` no longer come back by themselves, unless `n` is paused: then they come back when it is
  * resumed. */
 void node_stops_hosting(struct cluster *c, struct node_record *n);
-/* Go on with what waited for a node, if `n` can host groups now. `cause` says what has changed
- * about `n`. */
+/* If `n` can host groups now, continue everything that was waiting for a node. `cause` says what
+ * has changed about `n`. */
 void node_hosts(struct cluster *c, struct node_record *n, enum cause cause);
 /* Mark `n` as down, and end its orderly stop or drain if one was under way. */
 void node_leave(struct cluster *c, struct node_record *n, enum cause cause);

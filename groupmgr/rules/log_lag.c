@@ -4,7 +4,7 @@
 #include "groupmgr/state/predicates.h"
 #include "groupmgr/state/transition.h"
 
-/* Return whether the owner of the group is to start, stop or fail a resource of it. */
+/* Return whether the group's owner has to start, stop or fail one of the group's resources. */
 static bool group_asks_owner(const struct group_record *g)
 {
     for (unsigned i = 0; i < g->group.resource_count; i++)

@@ -4,22 +4,22 @@
  *     CURRENT <-> BEHIND <-> REFUSED        all -> CURRENT: the node goes down, or comes up
  *
  * Such a node keeps its lease: the leader tells it which of its renewals were accepted
- * (node/pulse.h), so what runs there goes on. But the node does not learn what it is to start or
+ * (node/pulse.h), so its resources keep running. But the node does not learn what it must start or
  * stop, so it is given nothing new to do. If it already has something to do, the cluster does not
  * wait for it: its renewals are refused, its lease runs out, it is declared down, and its groups go
  * on elsewhere.
  *
- * Invariant: every accepted operation ends. What is under way on a node waits for reports of that
- * node, or for a timer. A node that receives entries acts and reports. A node that receives none
- * says so after a lease at most; then either it has nothing to do, or it is declared down another
- * lease later. */
+ * Invariant: every accepted operation ends. An operation that is under way on a node waits for
+ * reports of that node, or for a timer. A node that receives entries acts and reports. A node that
+ * receives no entries reports this within one lease period. If it has something to do, it is
+ * declared down one lease period later. */
 #ifndef HOLDFAST_GROUPMGR_RULES_LOG_LAG_H
 #define HOLDFAST_GROUPMGR_RULES_LOG_LAG_H
 
 #include "groupmgr/state/record.h"
 
-/* Note what `n`, which is up, says of its log when it asks for a renewal (enum renewal_flags), and
- * act on it. True if its lease may be renewed. */
+/* Record the log state that `n` reports with a renewal request (enum renewal_flags), and act on it.
+ * `n` is up. True if its lease may be renewed. */
 bool log_lag_note(struct cluster *c, struct node_record *n, uint32_t flags);
 
 #endif

@@ -136,7 +136,7 @@ static void judge_exclusion(struct judging *j, struct judged *one)
 /* ----------------------------------------------------------------- points */
 
 /* Get the position of `n` in the list of preferred owners; if `n` is not in it, the length of the
- * list. After a failure (question.next) the list begins after the owner and goes round. */
+ * list. After a failure (question.next) the list begins after the owner and wraps around. */
 static uint32_t preferred_rank(const struct judging *j, const struct node_record *n)
 {
     const struct group *g = &j->g->group;
@@ -187,7 +187,7 @@ static bool point_is_better(enum placement_rule point, uint32_t a, uint32_t b)
 }
 
 /* Get the first point in which two nodes differ. There always is one, since ids differ.
- * PLACEMENT_FAILED_THERE comes second, although its number is the last. */
+ * PLACEMENT_FAILED_THERE is compared second, although it is last in the enum. */
 static enum placement_rule first_difference(const struct judged *a, const struct judged *b)
 {
     enum placement_rule point = PLACEMENT_NOT_TARGET;
@@ -245,7 +245,7 @@ static struct judged *judge_best(struct judging *j)
     return best;
 }
 
-/* Note for each possible node but the best the point that decided against it. */
+/* For each possible node except the best one, note the point on which it lost. */
 static void judge_losers(struct judging *j, const struct judged *best)
 {
     for (unsigned i = 0; i < j->c->node_count; i++) {

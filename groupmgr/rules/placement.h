@@ -1,8 +1,8 @@
-/* Placement: chooses the node for a group, and says why it chose no other.
+/* Placement: chooses the node for a group, and says why each other node was not chosen.
  *
- * Each node is judged. Either a rule excludes it, and the first such rule is the reason; or it gets
- * a value for each point (number of groups, site, ...) by which nodes are compared. The first point
- * in which two nodes differ decides, in the order of enum placement_rule (but see
+ * Each node is judged. If rules exclude it, the first of them is the reason. Otherwise the node
+ * gets a value for each point (number of groups, site, ...) by which nodes are compared. The first
+ * point in which two nodes differ decides, in the order of enum placement_rule (but see
  * first_difference()). The last point is the id, so exactly one node is the best. decision.h says
  * how the decision is stored. */
 #ifndef HOLDFAST_GROUPMGR_RULES_PLACEMENT_H
@@ -13,7 +13,8 @@
 
 /* Get 0, or the error code that says why groups may not be given to `n`. */
 uint32_t node_host_code(const struct node_record *n);
-/* Get what a refusal adds after the node's name: that the node is a witness, or "". */
+/* Get the text that follows the node's name in a refusal: a remark that the node is a witness, or
+ * "". */
 const char *node_host_remark(const struct cluster *c, const struct node_record *n);
 /* True if `rule` depends only on the node and on the group itself, and not on other groups. */
 bool placement_rule_lasts(enum placement_rule rule);

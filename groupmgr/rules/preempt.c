@@ -24,8 +24,8 @@ static bool may_be_pushed_out(const struct cluster *c, const struct group_record
     if (v->share.at == NULL || v->group.priority >= by->group.priority ||
         v->group.priority >= c->settings.never_preempt_priority)
         return false;
-    /* Spare a group that is starting or stopping, or that has a locked resource. The group in need
-     * tries again when that has changed. */
+    /* Spare a group that is starting or stopping, or that has a locked resource. The group that
+     * needs the room tries again when that has changed. */
     if (v->group.operation.kind != OPERATION_NONE || group_has_pending(v))
         return false;
     for (unsigned i = 0; i < v->group.resource_count; i++)
@@ -35,7 +35,7 @@ static bool may_be_pushed_out(const struct cluster *c, const struct group_record
 }
 
 /* Return whether the node may have groups of a lower priority than `priority`. This is quick but
- * rough: a group in the same thousand of priorities always counts as lower. */
+ * rough: a group with the same value of Priority / 1000 always counts as lower. */
 static bool has_lower(const struct node_record *n, uint32_t priority)
 {
     for (unsigned i = 0; i <= priority / 1000; i++)
@@ -101,7 +101,7 @@ static bool helps(const struct sacrifice *s, const struct group_record *g,
     return false;
 }
 
-/* Return whether the other victims free enough without the one at `at`. */
+/* Return whether the other victims free enough room without the victim at index `at`. */
 static bool is_needless(const struct sacrifice *s, const struct group_record *g, unsigned at)
 {
     for (unsigned i = 0; i < g->need_count; i++) {
@@ -196,8 +196,8 @@ bool preempt_for(struct cluster *c, struct group_record *g)
         return false;
     judge_begin(&j, c, g, &anywhere);
     for (unsigned i = 0; i < c->node_count; i++) {
-        /* Capacity is the last rule that is checked, so a node excluded by it lacks nothing but
-         * room. */
+        /* Capacity is the last rule that is checked, so a node that it excludes has passed all
+         * other rules. */
         if (j.nodes[i].rule != PLACEMENT_CAPACITY && j.nodes[i].rule != PLACEMENT_CHOSEN)
             continue;
         if (!sacrifice_on(c, g, c->nodes[i], &s))

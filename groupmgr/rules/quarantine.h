@@ -1,11 +1,11 @@
-/* Quarantine: a node that is lost again and again without a word receives no groups for a while
- * when it comes up once more. */
+/* Quarantine: if a node is lost repeatedly without notice, it receives no groups for a while after
+ * it comes up again. */
 #ifndef HOLDFAST_GROUPMGR_RULES_QUARANTINE_H
 #define HOLDFAST_GROUPMGR_RULES_QUARANTINE_H
 
 #include "groupmgr/state/record.h"
 
-/* Count a departure of `n` without notice. */
+/* Count that `n` has left the cluster without notice. */
 void quarantine_count(struct cluster *c, struct node_record *n);
 /* Put `n`, which comes up, in quarantine if it left too often and other nodes can host. */
 void quarantine_consider(struct cluster *c, struct node_record *n);

@@ -61,7 +61,7 @@ void queue_set_aside(struct group_record *g)
 
 /* --------------------------------------------------------- turn of a group */
 
-/* Drop the queued operation: the group is where it was to go, or can never get there. */
+/* Drop the queued operation: the group is already at its target, or can never get there. */
 static bool queue_end(struct cluster *c, struct group_record *g, uint32_t code)
 {
     operation_drop(c, g, CAUSE_OPERATION_ENDED, code);
@@ -95,10 +95,10 @@ static bool queue_begin(struct cluster *c, struct group_record *g, const struct 
     return true;
 }
 
-/* Return whether the queued operation can never begin, because of `code`. It waits for a node that
- * is down, since that may come back. It does not wait for a target that is no longer a member or a
- * possible owner, since an administrator has decided that. A start without a target waits on for
- * any possible owner. */
+/* Return whether the queued operation can never begin, because of `code`. The operation waits for a
+ * node that is down, since the node may come back. It does not wait for a target that is no longer
+ * a member or a possible owner, since an administrator has decided that. A start without a target
+ * keeps waiting for any possible owner. */
 static bool queue_is_vain(const struct cluster *c, const struct operation *op, uint32_t code)
 {
     if (code == ERROR_HOST_NODE_NOT_RESOURCE_OWNER && c->level >= ABLE_NODES_LEVEL)
@@ -122,7 +122,7 @@ static uint32_t queue_target(struct cluster *c, struct group_record *g, struct d
                                  &unread, ret);
     if (g->group.owner == op->source)
         return target_elsewhere(c, g, ignore, &unread, ret);
-    decision_for_host(c, g->owner, ret); /* The group has left its source since. */
+    decision_for_host(c, g->owner, ret); /* The group has already left its source node. */
     return 0;
 }
 
@@ -170,8 +170,8 @@ bool queue_try(struct cluster *c, struct group_record *g)
 }
 
 /* Go on with a queued operation of `g`, unless it waits for room. Room is given out only in the
- * order of the queue: otherwise a preempted group would take its room back before the group in
- * need. */
+ * order of the queue: otherwise a preempted group would take its room back before the group that
+ * preempted it could start. */
 bool queue_go_on(struct cluster *c, struct group_record *g)
 {
     return g->group.operation.wait != CAUSE_WAITS_FOR_CAPACITY && queue_try(c, g);

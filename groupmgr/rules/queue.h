@@ -6,8 +6,8 @@
 
 #include "groupmgr/state/record.h"
 
-/* Queue the group's operation, which has just begun; `wait` says what it waits for. No start or
- * stop may be planned for it yet. It begins anew when its turn comes. */
+/* Queue the group's operation, which has just begun; `wait` says what it waits for. The caller must
+ * not have planned any start or stop for it yet. The operation begins again when its turn comes. */
 void queue_put(struct cluster *c, struct group_record *g, enum cause wait);
 /* Begin the queued operations that can begin, if queue_wake() was called. Runs at the
  * end of each command. */

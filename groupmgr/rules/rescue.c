@@ -25,8 +25,8 @@ void group_lose_lives(struct cluster *c, struct group_record *g, enum cause caus
 
         timer_set(c, &r->restart, 0);
         plan_set(c, r, PLAN_NONE, CAUSE_NONE);
-        /* If the owner only restarted, Failed resources stay Failed: the failure
-         * still matters there. */
+        /* If the owner only restarted, Failed resources stay Failed: the failure still matters on
+         * that node. */
         if (resource_runs(r) ||
             (r->resource.state == RESOURCE_FAILED && cause != CAUSE_NODE_RESTARTED))
             resource_enter(c, r, RESOURCE_OFFLINE, cause);
@@ -68,7 +68,7 @@ static void group_lose_owner(struct cluster *c, struct group_record *g, enum cau
     uint64_t wait_ms = resiliency_ms(c, &g->group);
 
     if (cause == CAUSE_NODE_LEASE_EXPIRED)
-        ending_begin(c, g); /* Before its resources are marked as Offline. */
+        ending_begin(c, g); /* Do this before the group's resources are marked as Offline. */
     group_outlive_owner(c, g, cause);
     /* Wait for the owner only if it went silent: then it may be back in a moment. */
     if (cause == CAUSE_NODE_LEASE_EXPIRED && wait_ms > 0) {
@@ -81,8 +81,9 @@ static void group_lose_owner(struct cluster *c, struct group_record *g, enum cau
     }
 }
 
-/* As group_lose_owner(), for a group that must wait for its turn. Such groups are thousands, so
- * each is settled at once, while its memory is in the cache, and not at the end of the command. */
+/* Call group_lose_owner() for a group that must wait for its turn, and settle the group at once
+ * instead of at the end of the command. There may be thousands of such groups, and this one's
+ * memory is in the cache now. */
 static void group_lose_owner_and_settle(struct cluster *c, struct group_record *g, enum cause cause,
                                         uint64_t turn_ms)
 {
@@ -95,18 +96,18 @@ static void group_lose_owner_and_settle(struct cluster *c, struct group_record *
     g->touched = listed;
 }
 
-/* A lost node may have owned all 8,192 groups. To place and start them all in one command may take
- * a busy machine longer than a lease. So the GROUPS_A_TURN groups of the highest priority are
- * placed at once, and as many more every TURN_MS. */
+/* A lost node may have owned all 8,192 groups. On a busy machine, placing and starting them all in
+ * one command may take longer than a lease. So the GROUPS_A_TURN groups of the highest priority are
+ * placed at once, and another GROUPS_A_TURN follow every TURN_MS. */
 #ifndef GROUPS_A_TURN /* The simulation sets a lower number. */
 #define GROUPS_A_TURN 256
 #endif
 
 enum { TURN_MS = 250 };
 
-/* Get the delay after which the group at `i` is placed; `last_ms` is that of the group before it.
- * Timers that are due at the same time fire by age of the groups, so a group of lower priority
- * gets a later time. */
+/* Get the delay after which the group at `i` is placed; `last_ms` is the delay of the previous
+ * group. Timers that are due at the same time fire in order of group age, not of priority. So a
+ * group of lower priority must get a later time. */
 static uint64_t placing_delay_ms(const struct cluster *c, struct group_record *const groups[],
                                  unsigned i, uint64_t last_ms)
 {
@@ -180,9 +181,9 @@ void rescue_due(struct cluster *c, struct group_record *g)
 }
 
 /* ------------------------------------------------------------ parked groups
- * No node can host a parked group. Its owner is a node that is up but takes up no work, mostly a
+ * No node can host a parked group. Its owner is a node that is up but accepts no work, usually a
  * paused one. The group starts there once the owner can host groups again, and moves once another
- * node can take it. CAUSE_WAITS_FOR_NODE as the cause of its placement marks a parked group. */
+ * node can take it. A parked group is marked by the placement cause CAUSE_WAITS_FOR_NODE. */
 
 bool group_is_parked(const struct group_record *g)
 {
@@ -202,7 +203,7 @@ static struct node_record *parking_place(const struct cluster *c, const struct g
 {
     struct node_record *best = NULL;
 
-    /* This includes an owner in quarantine, which keeps the groups that only it may own. */
+    /* The owner may also be in quarantine: it keeps the groups that no other node may own. */
     if (node_is_up(g->owner) && !g->owner->node.leaving)
         return g->owner;
     for (unsigned i = 0; i < g->group.preferred_count; i++) {
@@ -250,7 +251,8 @@ void group_rescue(struct cluster *c, struct group_record *g, enum cause cause)
     timer_set(c, &g->rescue, 0);
     placement_choose(c, g, &q, &d);
     if (group_may_still_run(g)) {
-        /* The group is placed again once its old owner can run nothing of it any more. */
+        /* The group is placed again once none of its resources can still be running on its old
+         * owner. */
         assert(d.host == NULL);
         placement_nowhere(c, g, &d);
         return;
@@ -272,8 +274,8 @@ void group_restore(struct cluster *c, struct group_record *g)
 {
     timer_set(c, &g->rescue, 0);
     placement_nowhere_forget(c, g);
-    /* Below ABLE_NODES_LEVEL, an operator must decide where a group runs that its owner may not
-     * run. From that level on, group_start() finds another node. */
+    /* If the owner is not a possible owner of the group, group_start() finds another node. Below
+     * ABLE_NODES_LEVEL, an operator must decide instead where the group runs. */
     if (c->level < ABLE_NODES_LEVEL && !group_possible_on(g, g->owner)) {
         group_note(c, g, CAUSE_WAITS_FOR_NODE, NULL);
         return;
@@ -295,8 +297,8 @@ static enum cause stranded_cause(const struct group_record *g)
     return node_is_up(g->owner) ? CAUSE_PERSISTENT_STATE : g->owner->node.why.cause;
 }
 
-/* This runs each time a group makes room. So for a node that is up, it visits only the groups that
- * wait there, and not every group that the node owns. */
+/* rescue_stranded() runs each time a group frees room. So for a node that is up, it visits only the
+ * groups that wait there, and not every group that the node owns. */
 void rescue_stranded(struct cluster *c)
 {
     struct group_record **stranded = NULL;

@@ -4,8 +4,8 @@
 
 #include "groupmgr/state/record.h"
 
-/* Mark as Offline all that the group ran on its owner, whose incarnation is over, and drop the
- * group's operation. */
+/* Mark the group's running resources as Offline and drop its operation, because the owner's
+ * incarnation is over. */
 void group_lose_lives(struct cluster *c, struct group_record *g, enum cause cause);
 /* Call group_lose_lives() for a group whose owner's life ends with this command. If the owner was
  * presumed down (cold_start.h), the cold start may hold the group back. */
@@ -21,7 +21,7 @@ void group_rescue(struct cluster *c, struct group_record *g, enum cause cause);
 /* Start the resources of `g` that the administrator wants online. The owner of `g` is up. */
 void group_restore(struct cluster *c, struct group_record *g);
 /* Call group_restore() for all groups of `n`, which is up again. If there are thousands, they start
- * some hundreds at a time. */
+ * a few hundred at a time. */
 void groups_restore(struct cluster *c, struct node_record *n);
 /* True if `g` is parked: its owner is up but cannot host it, and it waits for a node that can. */
 bool group_is_parked(const struct group_record *g);

@@ -36,13 +36,13 @@ uint32_t target_check(struct cluster *c, struct group_record *g, struct node_rec
                       n->node.log != LOG_CURRENT ? ": its log waits for its disk" : "");
     if (!group_possible_on(g, n))
         return refuse(reply, ERROR_HOST_NODE_NOT_RESOURCE_OWNER, "%s", n->node.name);
-    /* A group that is to stay on its owner needs room there only if it is to start. */
+    /* If the group stays on its owner, check for room only if the group has to start. */
     if (n == g->owner && (kind == OPERATION_MOVE || group_runs(g)))
         return 0;
     code = placement_target_code(c, g, n, &q);
     if (code != 0)
         return refuse(reply, code, "%s", n->node.name);
-    /* The target is given, but the event must list the other candidates all the same. */
+    /* The target is given, but the event must still list the other candidates. */
     if (n != g->owner) {
         q.target = n;
         placement_choose(c, g, &q, ret);
@@ -50,8 +50,8 @@ uint32_t target_check(struct cluster *c, struct group_record *g, struct node_rec
     return 0;
 }
 
-/* Get the code for a placement that found no node. If a node lacks only room, that is the reason,
- * since there may be room later; else it is `otherwise`. */
+/* Get the code for a placement that found no node. If some node lacks only room, return the code
+ * for "no room", since there may be room later. In all other cases return `otherwise`. */
 static uint32_t nobody_code(struct cluster *c, struct group_record *g, const struct question *q,
                             uint32_t otherwise)
 {
@@ -83,7 +83,8 @@ uint32_t target_for_online(struct cluster *c, struct group_record *g, bool choos
     struct question q = {.ignore_affinity = ignore_affinity, .ignore_refusals = true};
     uint32_t code;
 
-    /* Even with `choose`, a group of which something runs stays if its owner can host it. */
+    /* Even with `choose`, a group with a running resource stays on its owner if the owner can host
+     * it. */
     if (owner_code != 0 || (choose && !group_runs(g)))
         placement_choose(c, g, &q, ret);
     reply->detail[0] = '\0';

@@ -18,8 +18,9 @@ uint32_t target_check(struct cluster *c, struct group_record *g, struct node_rec
 /* Choose the node for a move without a target. */
 uint32_t target_elsewhere(struct cluster *c, struct group_record *g, bool ignore_affinity,
                           struct reply *reply, struct decision *ret);
-/* Choose the node for an online without a target: the owner if that can host the group, else the
- * best node. With `choose`, take the best node at once if nothing of the group runs. */
+/* Choose the node for an online operation without a target: the owner if it can host the group,
+ * else the best node. If `choose` is set and no resource of the group runs, always take the best
+ * node. */
 uint32_t target_for_online(struct cluster *c, struct group_record *g, bool choose,
                            bool ignore_affinity, struct reply *reply, struct decision *ret);
 

@@ -10,8 +10,8 @@
 #include "groupmgr/state/transition.h"
 #include "groupmgr/state/waiting.h"
 
-/* Clear the budget of resources that did not run when their node died. Then the resources with a
- * budget are those that may still run there. */
+/* Clear the budget of resources that did not run when their node died. Afterwards, only the
+ * resources that may still run on that node have a budget. */
 static void budgets_settle(struct cluster *c, struct group_record *g)
 {
     for (unsigned i = 0; i < g->group.resource_count; i++) {

@@ -1,14 +1,14 @@
-/* TerminateBudget: time that a node has to end a resource after its lease. Some resources take
- * longer to end than the lease leaves time for, so when the node is declared down, their group
- * waits for the budget before it goes elsewhere.
+/* TerminateBudget: the time that a node gets to end a resource after the node's lease has run out.
+ * Some resources need more time to end than the lease allows. So when the node is declared down,
+ * their group waits for the budget before it goes elsewhere.
  *
  * The budget that counts is stored when a life of the resource begins, that is, with each start
- * (resource_move() in transition.c), and the order to start it carries the same number. So a budget
- * that is changed while the resource runs counts from the next start on, and it makes no difference
- * which commands the dead node had applied. A resource has one life at a time: the next one begins
- * only after the owner's report that nothing of the last one is left. So only what is Online or
- * pending when the node is declared down may still run, and the largest budget among these
- * resources is enough.
+ * (resource_move() in transition.c). The order to start the resource carries the same number. So if
+ * the budget is changed while the resource runs, the change takes effect at the next start. It also
+ * makes no difference which commands the dead node had applied. A resource has one life at a time:
+ * the next one begins only after the owner has reported that nothing of the previous life is left.
+ * So only resources that are Online or pending when the node is declared down may still run, and
+ * the largest budget among these resources is enough.
  *
  * The wait is not counted in stamps, since they come from a node's wall clock, which may jump.
  * Instead, every node notes when it applied NODE_DOWN, by its own boot clock. Once the budget and
@@ -23,19 +23,19 @@
 
 #include "groupmgr/state/record.h"
 
-/* Let `g` wait if its owner, which was declared down, may take longer than its lease to end what
- * ran there. Call it before group_lose_lives(). */
+/* Make `g` wait if its owner may need longer than the lease to end the group's resources. Call this
+ * after the owner was declared down, and before group_lose_lives(). */
 void ending_begin(struct cluster *c, struct group_record *g);
 /* End the waits of all groups of `n`, because nothing of its former incarnation runs any more. */
 void endings_forget(struct cluster *c, struct node_record *n);
-/* Handle the NODE_DOWN by which `n`, which is down already, says that it runs nothing any more.
- * True if groups waited for that. */
+/* Handle a NODE_DOWN from a node `n` that is already down: `n` confirms that it runs nothing any
+ * more. True if groups were waiting for this confirmation. */
 bool ending_confirm(struct cluster *c, struct node_record *n, const struct command *cmd);
-/* True if the group's owner is down and may still run something of it: no
- * other node may have it. */
+/* True if the group's owner is down and may still run one of its resources. No other node may then
+ * take the group. */
 bool group_may_still_run(const struct group_record *g);
-/* End the wait of those groups of `n` whose budget is `ms` at most; false if there are none. Goes
- * by priority, so that the events have the same order on all nodes. */
+/* End the wait of those groups of `n` whose budget is at most `ms`; false if there are none.
+ * Handles the groups in order of priority, so that the events have the same order on all nodes. */
 bool endings_end(struct cluster *c, struct node_record *n, uint32_t ms);
 
 #endif

@@ -96,8 +96,9 @@ void operation_instruct(struct cluster *c, struct group_record *g, const struct 
     digest_touch(c, &g->tracked);
 }
 
-/* Get why the operation did not succeed: the failure that sent it back, its cancelling by a client,
- * or the code of a Failed resource that it was about. 0: it succeeded. */
+/* Get the error code of the operation, or 0 if it succeeded. The code comes from the failure that
+ * sent the group back, from a client's cancellation, or from a Failed resource that the operation
+ * applies to. */
 static uint32_t operation_failure(const struct group_record *g)
 {
     const struct operation *op = &g->group.operation;
@@ -154,8 +155,8 @@ bool operation_ignores_affinity(const struct operation *op)
 
 /* ----------------------------------------------------------------- owners */
 
-/* If a client has brought the group to its owner, make that node the default owner, which placement
- * prefers if the group has no preferred owners. */
+/* If a client has brought the group to its owner, make that node the default owner. Placement
+ * prefers the default owner if the group has no preferred owners. */
 static void default_owner_follow(struct cluster *c, struct group_record *g, enum cause cause)
 {
     bool by_client = cause == CAUSE_REQUESTED_MOVE || cause == CAUSE_REQUESTED_ONLINE;
@@ -246,7 +247,8 @@ void transfer_arrive(struct cluster *c, struct group_record *g)
     enum cause cause = g->group.operation.cause;
 
     operation_target(c, g, host);
-    /* The possible owners were changed on the way, and no other node can take the group now. */
+    /* The possible owners were changed during the move, and no other node can take the group
+     * now. */
     if (c->level >= ABLE_NODES_LEVEL && !group_possible_on(g, host)) {
         operation_end(c, g);
         group_start(c, g, OPERATION_ONLINE, cause);

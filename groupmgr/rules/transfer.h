@@ -22,12 +22,13 @@ void transfer_begin(struct cluster *c, struct group_record *g, enum operation_ki
                     const struct decision *d, enum cause cause);
 /* Go on with a move when nothing runs any more: change the owner and start what is wanted. */
 void transfer_arrive(struct cluster *c, struct group_record *g);
-/* Make `owner` the group's owner. Nothing of the group runs. If placement_choose() chose that node,
- * call placement_plan() first. */
+/* Make `owner` the group's owner. No resource of the group may be running. If placement_choose()
+ * chose that node, call placement_plan() first. */
 void group_give(struct cluster *c, struct group_record *g, struct node_record *owner,
                 enum cause cause);
-/* If a resource failed at the target and the move is to return on error, begin the way back. True
- * if the group returns now. Call it before anything else is done about a failure. */
+/* Begin to move the group back if a resource failed on the target and the move has the flag to
+ * return on error. True if the group returns now. Call it before anything else is done about a
+ * failure. */
 bool transfer_return(struct cluster *c, struct group_record *g);
 /* Abandon the group's running and queued operations; record `cause` and `code`. */
 void operation_drop(struct cluster *c, struct group_record *g, enum cause cause, uint32_t code);

@@ -30,7 +30,8 @@ void wanted_set_all(struct cluster *c, struct group_record *g, bool online)
 
 void wanted_restore(struct cluster *c, struct group_record *g, const struct operation *op)
 {
-    /* Only a client's online and offline write what is wanted; the cluster's own rules never do. */
+    /* Only a client's online and offline calls change the wanted state; the cluster's own rules
+     * never do. */
     if (op->cause != CAUSE_REQUESTED_ONLINE && op->cause != CAUSE_REQUESTED_OFFLINE)
         return;
     if (op->resource == 0)

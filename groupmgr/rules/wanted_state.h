@@ -1,17 +1,17 @@
-/* Keeps whether the administrator wants a group online: one setting for the group and one for each
- * resource. A cancelled call takes back what it wrote, so each resource keeps its former setting
- * until the call is over. */
+/* Stores whether the administrator wants a group online: one setting for the group and one for each
+ * resource. A cancelled call undoes its changes, so each resource keeps its former setting until
+ * the call is over. */
 #ifndef HOLDFAST_GROUPMGR_RULES_WANTED_STATE_H
 #define HOLDFAST_GROUPMGR_RULES_WANTED_STATE_H
 
 #include "groupmgr/state/record.h"
 
-/* Set whether the administrator wants `r` online: 1 yes, 0 no, -1 as the group. The former setting
- * is kept until the call is over. */
+/* Set whether the administrator wants `r` online: 1 yes, 0 no, -1 follow the group's setting. The
+ * former setting is kept until the call is over. */
 void wanted_set(struct cluster *c, struct resource_record *r, int persistent);
 /* Set whether the administrator wants the group online, and drop the settings of its resources. */
 void wanted_set_all(struct cluster *c, struct group_record *g, bool online);
-/* Take back what the client's operation `op` wrote, because it is cancelled. */
+/* Undo the changes that the client's operation `op` made, because it is cancelled. */
 void wanted_restore(struct cluster *c, struct group_record *g, const struct operation *op);
 /* Forget the former settings, because the call is over. */
 void wanted_settle(struct cluster *c, struct group_record *g);

@@ -1,6 +1,7 @@
-/* Books on which nodes each group takes up a place: for its affinity classes, for its needs, and as
- * a group that could be preempted. A group that may have changed is compared with what is booked
- * for it (struct share); only a difference changes the accounts. */
+/* Records ("books") the nodes on which each group has a place. The place counts for the group's
+ * affinity classes, for its needs, and for finding groups that could be preempted. A group that may
+ * have changed is compared with what is booked for it (struct share); only a difference changes the
+ * accounts. */
 #include "groupmgr/state/account.h"
 
 #include "groupmgr/state/affinity.h"
@@ -19,10 +20,10 @@ bool group_is_wanted(const struct group_record *g)
     return false;
 }
 
-/* Commands that bring a group online choose a node before they record that the group is wanted.
- * So during such a command the answer is true for every group. That changes nothing for the other
- * groups: one that is neither wanted nor running was placed, without regard to room, as soon as a
- * node could take it, and these commands give it no reason to move. */
+/* Commands that bring a group online choose a node before they record that the group is wanted. So
+ * during such a command the answer is true for every group. This does not affect the other groups.
+ * A group that is neither wanted nor running was placed as soon as a node could take it, regardless
+ * of room. These commands give such a group no reason to move. */
 bool group_will_run(const struct cluster *c, const struct group_record *g)
 {
     return c->command == COMMAND_GROUP_ONLINE || c->command == COMMAND_RESOURCE_ONLINE ||
@@ -139,8 +140,8 @@ void group_configured(struct cluster *c, struct group_record *g)
 {
     struct share none = {0};
 
-    /* The share was booked by the old lists of classes and needs: take it off before they
-     * change. */
+    /* The share was booked by the old lists of classes and needs: remove the booking before the
+     * lists change. */
     if (g->share.at != NULL)
         share_set(c, g, none);
     class_list_set(&c->apart, &g->apart, &g->group.anti_affinity);
@@ -173,7 +174,7 @@ void account_forget_node(struct cluster *c, struct node_record *n)
     struct group_record *g;
 
     /* Groups that were moving to this node have another target by now, or none: book them anew.
-     * Nodes are removed seldom enough to walk all groups. */
+     * Nodes are rarely removed, so walking all groups is acceptable. */
     if (n->arriving > 0)
         DL_FOREACH(c->groups, g) account_update(c, g);
     assert(n->arriving == 0 && n->giving_way == 0);

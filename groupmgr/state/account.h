@@ -1,13 +1,14 @@
-/* Accounts of what groups take up on nodes: anti-affinity, affinity and capacity. Derived from
- * the state and kept up with each change. So the time of a placement depends on the
- * number of nodes and on what its group names, not on the number of groups. Nothing of it is in a
- * snapshot. Private to groupmgr.
+/* Accounts of what groups take up on nodes: anti-affinity, affinity and capacity. The accounts are
+ * derived from the state and updated with each change. So the cost of a placement depends on the
+ * number of nodes and on the group's own classes and needs, not on the number of groups. Snapshots
+ * do not store the accounts. Private to groupmgr.
  *
  * A group has a place on its owner ("counts" there, docs/placement.md) while a resource of it runs
  * or is about to be started or restarted, and while an operation of the group runs. Once all that
- * is over, the place is free, and the group needs a new placement before it starts again: a group
- * that is Failed for good, parked, preempted or not started for whatever reason takes up nothing. A
- * group that moves has a place on its target, too, so that no other group takes it. */
+ * is over, the place is free, and the group needs a new placement before it starts again. A group
+ * takes up nothing if it is permanently Failed, parked, preempted, or not started for any other
+ * reason. A group that moves has a place on its target, too, so that no other group takes that
+ * room. */
 #ifndef HOLDFAST_GROUPMGR_ACCOUNT_H
 #define HOLDFAST_GROUPMGR_ACCOUNT_H
 
@@ -70,7 +71,7 @@ struct share {
 /* Return whether the group, or a resource of it, is wanted online. */
 bool group_is_wanted(const struct group_record *g);
 /* Return whether the group runs, is wanted online, or is brought online by the present command.
- * Then it takes up room where it goes. */
+ * Such a group takes up room on the node that it goes to. */
 bool group_will_run(const struct cluster *c, const struct group_record *g);
 /* Read the group's classes and needs again, after its properties were set. */
 void group_configured(struct cluster *c, struct group_record *g);
@@ -89,17 +90,16 @@ const char *account_fault(const struct cluster *c);
 
 /* ------------------------------------------------------------ capacity.c */
 
-/* Update where `g` has a place. Needed after each change of its owner, its target, its state or
- * what is wanted of it: group_book(), operation_target() and the end of each group_settle() call
- * it. */
+/* Update where `g` has a place. Call this after each change of its owner, target, state or wanted
+ * state. group_book(), operation_target() and the end of each group_settle() call it. */
 void account_update(struct cluster *c, struct group_record *g);
-/* Note that a node has more room, or that a group which others keep away from has left it. Groups
- * that wait for this, in the queue, with an owner that is down or Failed, are tried again before
- * the command ends. */
+/* Note that a node has more room, or that a group with anti-affinity has left the node. The groups
+ * that wait for this are tried again before the command ends: queued groups, groups whose owner is
+ * down, and Failed groups. */
 void room_freed(struct cluster *c);
-/* Note that `g` asks less of a node than before, or something else: it has one more possible owner,
- * one resource less or other needs. Calls room_freed() if `g` waits or is Failed, or its owner
- * cannot host it. */
+/* Note that the demands of `g` on a node have shrunk or changed: it has one more possible owner,
+ * one resource fewer, or different needs. Calls room_freed() if `g` waits or is Failed, or its
+ * owner cannot host it. */
 void room_need_less(struct cluster *c, const struct group_record *g);
 
 #endif

@@ -8,11 +8,11 @@
 void class_list_set(struct affinity_class **table, struct class_list *list,
                     const struct strings *names);
 void class_list_count(const struct class_list *list, const struct node_record *n, int by);
-/* Count the groups on `n`, except `g`, that have a class of `list`, which is a list of `g`. A group
- * that has two of them counts twice. */
+/* Count the groups on `n`, other than `g`, that have a class in `list`. `list` must be one of the
+ * class lists of `g`. A group that has two of these classes counts twice. */
 unsigned class_list_others(const struct class_list *list, const struct group_record *g,
                            const struct node_record *n);
-/* Find out anew which nodes share a site or rack. */
+/* Recompute which nodes share a site or rack. */
 void domains_update(struct cluster *c);
 void classes_release(struct affinity_class **table);
 const char *classes_fault(const struct cluster *c);

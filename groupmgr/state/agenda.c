@@ -5,7 +5,8 @@
 
 #include "groupmgr/state/predicates.h"
 
-/* Groups renewed after each command: more than most commands change, and less than 1 ms of work. */
+/* Limit on the groups renewed after each command. Most commands change fewer groups, and renewing
+ * this many takes less than 1 ms. */
 enum { KEPT_UP_MAX = 256 };
 
 /* ------------------------------------------------------------------ places */
@@ -67,7 +68,7 @@ static struct agenda_place place_now(const struct cluster *c, const struct group
 
 /* ------------------------------------------------------------------- lists */
 
-/* Return whether `g` stands before a group with this priority and id in the lists. */
+/* Return whether `g` comes before a group with this priority and id in the lists. */
 static bool stands_before(const struct group_record *g, uint32_t priority, uint64_t id)
 {
     uint32_t own = g->agenda.priority;
@@ -124,8 +125,8 @@ static void counts_book(const struct agenda_place *place, unsigned by)
     count(place->back, offsetof(struct agenda, moves_back), by);
 }
 
-/* Give the group its new place. Lists that it stays in are not touched: most changes leave it
- * where it is. */
+/* Give the group its new place. Do not touch the lists in which the group stays: most changes do
+ * not move it. */
 static void place_set(struct group_record *g, const struct agenda_place *next)
 {
     struct agenda_place last = g->agenda;
@@ -185,8 +186,8 @@ void agenda_keep_up(struct cluster *c)
 
 void agenda_renew(struct cluster *c)
 {
-    /* The target of a planned failback depends on which nodes are there: look at these groups
-     * again. */
+    /* The target of a planned failback depends on which nodes are available. If a node has changed,
+     * renew all groups with a planned failback. */
     for (unsigned i = 0; c->node_changes != c->node_changes_seen && i < c->wishes.count; i++)
         agenda_note_group(c, c->wishes.groups[i]);
     c->node_changes_seen = c->node_changes;

@@ -1,13 +1,13 @@
 /* Lists of groups that still have to move for a node's drain or failbacks, and of groups that wait
- * on the node until another one can take them. Derived from the state and kept up with each change:
- * bringing them up to date costs what has changed since the last time, however many groups the node
- * owns. Nothing of it is in a snapshot. Private to groupmgr.
+ * on the node until another one can take them. The lists are derived from the state and updated
+ * with each change. The cost of an update depends on what has changed since the last one, not on
+ * how many groups the node owns. Snapshots do not store the lists. Private to groupmgr.
  *
- * Each node has lists of the groups that may go now, in the order in which they go, and counts
- * of the moves that are under way. All that decides where a group stands is part of the digest
- * of the group, of its resources or of the nodes. So code that changes it calls digest_touch(),
- * which notes the group here. agenda_renew() gives the noted groups their new places; until then
- * lists and counts may be out of date. */
+ * Each node has lists of the groups that may go now, in the order in which they go, and counts of
+ * the moves that are under way. Every field that decides a group's place in the lists is part of
+ * the digest of the group, of its resources or of the nodes. So code that changes such a field
+ * calls digest_touch(), which notes the group here. agenda_renew() gives the noted groups their new
+ * places; until then lists and counts may be out of date. */
 #ifndef HOLDFAST_GROUPMGR_AGENDA_H
 #define HOLDFAST_GROUPMGR_AGENDA_H
 
@@ -25,8 +25,8 @@ enum agenda_kind {
     AGENDA_IDLE,    /* Owned by the node, all Offline: a drain only has to change the owner. */
     AGENDA_RUNNING, /* Owned by the node, not all Offline: a drain has to move it. */
     AGENDA_DRAINED, /* Drained from the node, and owned by another. */
-    AGENDA_WISHED,  /* To fail back to the node, which they prefer; their window may be closed. */
-    AGENDA_KEPT,    /* Owned by the node, and wait for another one that can start them. */
+    AGENDA_WISHED,  /* Waiting to fail back to this preferred node; the window may be closed. */
+    AGENDA_KEPT,    /* Owned by the node, and waiting for another node that can start them. */
     AGENDA_KINDS,
 };
 
@@ -38,13 +38,13 @@ struct agenda {
     unsigned moves_back; /* Failbacks to the node under way. */
 };
 
-/* Part of each group: its place in the lists when that was last renewed. */
+/* Part of each group: its place in the lists, as the last renewal set it. */
 struct agenda_place {
     struct node_record *lists[AGENDA_KINDS]; /* The node whose list has the group; NULL: none. */
     struct node_record *returned, *away, *back;
     uint32_t priority;                /* Priority that orders it in the lists. */
     uint64_t stuck_at;                /* `node_changes` when no node could take it; else 0. */
-    bool noted;                       /* Its place is to be renewed. */
+    bool noted;                       /* The group's place must be renewed. */
     struct group_record *prev, *next; /* Among the noted ones. */
 };
 

@@ -36,8 +36,8 @@ void candidates_write(struct field_writer *w, const struct candidate *candidates
     field_bin(w, "candidates", packed, w->s != NULL ? len : count);
 }
 
-/* Read a number that varint_put() wrote. Returns false at the end, and for anything but a number of
- * 32 bits in its shortest form. */
+/* Read a number that varint_put() wrote. Returns false if the input has ended, or if it is not a
+ * 32-bit number in its shortest form. */
 static bool varint_get(const uint8_t **at, const uint8_t *end, uint32_t *ret)
 {
     uint64_t number = 0;

@@ -1,5 +1,5 @@
-/* The candidates of placements in a snapshot. Each group has one for each node. With many groups
- * they would be most of the snapshot, so they are packed. */
+/* The candidates of placements in a snapshot. Each group has one candidate for each node. With many
+ * groups they would be most of the snapshot, so they are packed. */
 #ifndef HOLDFAST_GROUPMGR_STATE_CANDIDATES_H
 #define HOLDFAST_GROUPMGR_STATE_CANDIDATES_H
 

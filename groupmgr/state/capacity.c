@@ -102,7 +102,7 @@ void needs_book(const struct group_record *g, struct node_record *n, bool add)
     }
 }
 
-/* Add up what the groups that have a place on `n` use of its new offers. */
+/* Recount how much of each new offer of `n` is used by the groups that have a place on `n`. */
 static void offers_recount(const struct cluster *c, struct node_record *n)
 {
     const struct group_record *g;
@@ -138,8 +138,8 @@ void offers_set(struct cluster *c, struct node_record *n, const struct strings *
 
 /* ------------------------------------------------------------------- room */
 
-/* While groups on `n` go offline for one of higher priority, `n` has no room for any other group:
- * once the room is free, the queue hands it out by priority. */
+/* While groups on `n` go offline for a group of higher priority, `n` has no room for any other
+ * group: once the room is free, the queue hands it out by priority. */
 unsigned need_lacking(const struct group_record *g, const struct node_record *n)
 {
     bool counts = g->share.at == n || g->share.toward == n;

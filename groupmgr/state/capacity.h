@@ -11,8 +11,8 @@ void offers_set(struct cluster *c, struct node_record *n, const struct strings *
 void needs_book(const struct group_record *g, struct node_record *n, bool add);
 /* Get the offer of `quantity` by `n`; NULL: `n` does not limit it. */
 struct offer *offer_find(const struct node_record *n, const struct quantity *quantity);
-/* Get the position of the first need of `g` for which `n` has no room beside its other groups;
- * `need_count` if there is room for all. */
+/* Get the position of the first need of `g` that does not fit on `n` next to the node's other
+ * groups. Returns `need_count` if all needs fit. */
 unsigned need_lacking(const struct group_record *g, const struct node_record *n);
 void quantities_release(struct cluster *c);
 const char *capacity_fault(const struct cluster *c);

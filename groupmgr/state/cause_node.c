@@ -1,7 +1,7 @@
-/* Finds the node that the cause of a change speaks of.
+/* Finds the node that the cause of a change refers to.
  *
- * While a group leaves its owner, the cause "is about to stop" speaks of the owner. After that it
- * speaks of the former owner, because the start on the new owner has the same cause. So check
+ * While a group leaves its owner, the cause "is about to stop" refers to the owner. After the move
+ * it refers to the former owner, because the start on the new owner has the same cause. So check
  * whether the cause holds for the present owner. */
 #include "groupmgr/state/record.h"
 #include "groupmgr/state/transition.h"

@@ -24,7 +24,7 @@ void cluster_free(struct cluster *c)
 {
     if (c == NULL)
         return;
-    events_release(&c->events); /* First: events use the names of the other objects. */
+    events_release(&c->events); /* Do this first: events use the names of the other objects. */
     records_release(c);
     fence_devices_release(c);
     free(c->name);

@@ -35,8 +35,9 @@ static const struct field operate[] = {
     FIELD("other", operate.target), FIELD("flags", operate.flags),
     FIELD("instructions", operate.instructions), {NULL, 0, 0}};
 
-/* The fields that a kind has of its own, in the order of writing; NULL: none. Logs that exist have
- * these fields: add new ones, but never remove or move one, or change its form. */
+/* The fields specific to each kind of command, in the order in which they are written; NULL: none.
+ * Existing logs contain these fields: add new ones, but never remove or move one, or change its
+ * form. */
 static const struct field *const fields_of[COMMAND_KIND_END] = {
     [COMMAND_GROUP_CREATE] = settings,
     [COMMAND_GROUP_SET] = settings,
@@ -361,8 +362,8 @@ static bool has_field(enum command_kind kind, const char *key)
     return f->key != NULL;
 }
 
-/* Read the fields that other kinds have, and drop them: earlier builds wrote some that the kind has
- * no use for. */
+/* Read and drop the fields that belong to other kinds of command: earlier builds wrote some fields
+ * that this kind does not use. */
 static bool foreign_read(struct field_reader *r, enum command_kind kind, struct arena *a)
 {
     for (uint32_t i = 0; i < r->map->len; i++) {
@@ -413,8 +414,8 @@ bool command_has_settings(const struct command *cmd)
     return fields_first(cmd->kind) == settings;
 }
 
-/* Commands that set properties take less time than others of the same length, which start, stop or
- * judge resources. */
+/* A command that sets properties takes less time than a command of the same length that starts,
+ * stops or judges resources. */
 size_t command_work(const struct command *cmd, size_t len)
 {
     enum { SETTINGS_SHARE = 16 };

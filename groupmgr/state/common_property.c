@@ -53,7 +53,8 @@ static void list_set(struct strings *list, const char *text, size_t len)
     list->len = len;
 }
 
-/* Set the list from a text, which is all that a command line can give: "a,b" is a and b. */
+/* Set the list from a comma-separated text, since a command line can only give text: "a,b" becomes
+ * the items "a" and "b". */
 static void list_set_from_text(struct strings *list, const char *text)
 {
     size_t len = 0;
@@ -73,8 +74,8 @@ static void list_set_from_text(struct strings *list, const char *text)
 
 /* ----------------------------------------------------------------- values */
 
-/* Get the number of a property whose value is a number, or a text that is one. "-5" becomes its
- * two's complement. */
+/* Get the value of a property as a number. The value may be a number, or a text that holds a
+ * number. "-5" becomes its two's complement. */
 static bool number_of(const struct property *p, uint32_t *ret)
 {
     const char *s = p->text;

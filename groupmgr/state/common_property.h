@@ -1,5 +1,6 @@
-/* Common properties: those that the state machine knows, as members of their object. Setting,
- * showing and snapshots need only one table for each kind of object. Private to groupmgr. */
+/* Common properties: the properties that the state machine knows. Each is a member of its object's
+ * struct. Setting, showing and snapshots need only one table for each kind of object. Private to
+ * groupmgr. */
 #ifndef HOLDFAST_GROUPMGR_COMMON_H
 #define HOLDFAST_GROUPMGR_COMMON_H
 
@@ -9,17 +10,19 @@
 struct common {
     struct common_property property;
     size_t offset;    /* Place in the public object: a uint32_t, a char * or a struct strings. */
-    /* DWORD: the highest value that a client may set below LATER_MAX_LEVEL; 0: property.max. */
+    /* For a DWORD: the highest value that a client may set while the functional level is below
+     * LATER_MAX_LEVEL. If it is 0, property.max applies. */
     uint32_t former_max;
     bool for_handler; /* The monitor learns a new value with the next online. */
-    /* Judges a value of the right type (text with its NULs); NULL: all are valid. */
+    /* Checks a value that already has the right type; `text` includes its NULs. If this pointer is
+     * NULL, all values are valid. */
     bool (*is_valid)(const char *text, size_t len);
     const char *wants; /* The values that is_valid() accepts, in words. */
 };
 
 /* Get the table of one kind of object (common_table.c). */
 const struct common *common_table(enum object_kind object, size_t *ret_count);
-/* NULL if there is no such property at that functional level. */
+/* Find a common property by name; NULL if it does not exist at the functional level `level`. */
 const struct common *common_find(enum object_kind object, const char *name, uint32_t level);
 /* Check `p` as a value of the property at that functional level: 0, or an error code with
  * detail. */
@@ -34,8 +37,8 @@ void commons_release(enum object_kind object, void *of);
 
 /* Write the properties that differ from their presets as fields of a map. */
 void commons_write(enum object_kind object, const void *of, struct field_writer *w);
-/* Read the properties into `of`, which has its presets. A value that could not have been set makes
- * the reader `bad`. */
+/* Read the properties into `of`, which must already hold its presets. An invalid value marks the
+ * reader as `bad`. */
 void commons_read(enum object_kind object, void *of, struct field_reader *r);
 
 /* Parse a text such as "memory=4096" into the length of its name and its number. False if it has

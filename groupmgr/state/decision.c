@@ -1,5 +1,6 @@
 /* Keeps the decisions that placed a group. While the group moves to another node, the decision is
- * in `planned`; once it has arrived, in `placement`, where it explains the owner. */
+ * in `planned`; once the group has arrived, the decision is in `placement`, where it explains why
+ * the group has this owner. */
 #include "groupmgr/state/decision.h"
 
 #include <stdlib.h>
@@ -101,7 +102,7 @@ void placement_settle(struct cluster *c, struct group_record *g, enum cause caus
         placement_forget(c, g);
     }
     kept->why.cause = cause;
-    /* A group that waits for another node still needs the reasons why there is none. */
+    /* A group that waits for another node still needs the reasons why no node can take it. */
     if (cause != CAUSE_WAITS_FOR_NODE)
         placement_nowhere_forget(c, g);
     digest_touch(c, &g->tracked);

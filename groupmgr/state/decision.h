@@ -31,7 +31,7 @@ struct judged {
                                             * except for PLACEMENT_AFFINITY. */
 };
 
-/* The answer to a question: the node for the group, and why it was no other. */
+/* The answer to a question: the node for the group, and why each other node was not chosen. */
 struct decision {
     struct node_record *host; /* NULL: no node can take the group. */
     struct why why;
@@ -56,16 +56,16 @@ void judge_begin(struct judging *j, const struct cluster *c, const struct group_
 
 /* Make the decision for a `host` that the present command has named, without a question. */
 void decision_for_host(const struct cluster *c, struct node_record *host, struct decision *ret);
-/* Store with the group the decision by which it now goes to `d->host`. */
+/* Store the decision with the group, which now goes to `d->host`. */
 void placement_plan(struct cluster *c, struct group_record *g, const struct decision *d);
 /* Forget what placement_plan() stored, because the group does not go there. */
 void placement_forget(struct cluster *c, struct group_record *g);
-/* Keep why `d` found no node to take `g` from its owner, and record an event the first time. */
+/* Store the reasons why `d` found no new owner for `g`. The first time, also record an event. */
 void placement_nowhere(struct cluster *c, struct group_record *g, const struct decision *d);
 /* Forget what placement_nowhere() kept, because the group needs no other node any more. */
 void placement_nowhere_forget(struct cluster *c, struct group_record *g);
-/* Set the placement of a group that has a new owner because of `cause`: to the planned decision, if
- * that was for this node. */
+/* Set the placement of a group that has a new owner because of `cause`. If the planned decision
+ * chose this owner, that decision becomes the placement. */
 void placement_settle(struct cluster *c, struct group_record *g, enum cause cause);
 /* Copy candidates. The caller frees the copy; NULL if there are none. */
 struct candidate *candidates_copy(const struct candidate *candidates, unsigned count);

@@ -1,4 +1,4 @@
-/* Ids of former members. No id is given twice. */
+/* Ids of former members. An id is never reused. */
 #ifndef HOLDFAST_GROUPMGR_STATE_DEPARTED_H
 #define HOLDFAST_GROUPMGR_STATE_DEPARTED_H
 

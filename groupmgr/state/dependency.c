@@ -44,7 +44,7 @@ bool resource_supports(const struct resource_record *p)
     return resource_stays_online(p) || (p->resource.maintenance && !may_go);
 }
 
-/* Return whether `r` keeps what it depends on when all marked resources go away. */
+/* Return whether `r` still has the providers that it needs if all marked resources go away. */
 static bool survives(const struct cluster *c, const struct resource_record *r)
 {
     const struct resource *res = &r->resource;

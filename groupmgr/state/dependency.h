@@ -4,20 +4,22 @@
 
 #include "groupmgr/state/record.h"
 
-/* Return whether `r` is Online and is to stay so. */
+/* Return whether `r` is Online and has no stop planned. */
 bool resource_stays_online(const struct resource_record *r);
-/* True if resources that depend on `p` may go on running: `p` is Online and to stay so, or in
- * maintenance, which does not affect others. */
+/* True if resources that depend on `p` may go on running: `p` is Online with no stop planned, or
+ * `p` is in maintenance. Maintenance does not affect other resources. */
 bool resource_supports(const struct resource_record *p);
-/* True if the dependency expression of `r` holds, when `holds` decides about each provider. */
+/* True if the dependency expression of `r` is true. The function `holds` gives the value of each
+ * provider. */
 bool resource_is_provided(const struct resource_record *r,
                           bool (*holds)(const struct resource_record *));
-/* Get what is wrong with the dependency expression of `r` as such; NULL: nothing. */
+/* Get what is wrong with the form of the dependency expression of `r`; NULL: nothing. */
 const char *resource_expression_fault(const struct resource_record *r);
-/* Mark `r` and all resources that would lose what they depend on if `r` went, and so on in turn. */
+/* Mark `r` and, recursively, all resources that would lose the providers they need if `r`
+ * stopped. */
 void mark_lost_dependents(struct cluster *c, struct resource_record *r);
-/* Mark `r` and what must be online for it: of alternatives the first that is
- * Online, else the first. */
+/* Mark `r` and the providers that must be online for it. Among alternatives, choose the first one
+ * that is Online. If none is Online, choose the first one. */
 void mark_needed_providers(struct cluster *c, struct resource_record *r);
 
 #endif

@@ -41,8 +41,8 @@ static uint64_t properties_digest(const struct resource *r)
     return digest_sink_end(&d);
 }
 
-/* Private properties have a digest of their own, made anew only when one of them is set: a node
- * that dies changes all its resources, and their properties may have 200 MB. */
+/* Private properties have their own digest, which is recomputed only when one of them is set. The
+ * death of a node changes all its resources, and their properties may total 200 MB. */
 static void resource_digest(const struct cluster *c, struct resource_record *r, struct sink *s)
 {
     enum { SINCE_LEVEL = 3 };
@@ -98,7 +98,7 @@ static void tracked_note(struct cluster *c, struct tracked *t)
         agenda_note_group(c, group_record(RECORD_OF(t, resource_record)->resource.group));
 }
 
-/* Have the object's digest made anew. */
+/* Mark the object's digest as out of date. */
 static void digest_void(struct cluster *c, struct tracked *t)
 {
     if (t->dirty)
@@ -122,11 +122,12 @@ static void dirty_remove(struct cluster *c, struct tracked *t)
     c->dirty_count--;
 }
 
-/* Calls of cluster_reread() until all objects have been read again: half a minute, with one call a
- * pulse. */
+/* Number of cluster_reread() calls that it takes to read all objects again. With one call per
+ * pulse, this is half a minute. */
 enum { DOUBTING_CALLS = 128 };
 
-/* Have a digest made anew: that of the group whose turn it is, or of its next resource. */
+/* Mark the next digest as out of date: the digest of the group whose turn it is, or of that group's
+ * next resource. */
 static void next_doubt(struct cluster *c)
 {
     struct group_record *g = c->reread_next != NULL ? c->reread_next : c->groups;
@@ -169,7 +170,8 @@ void digest_forget(struct cluster *c, struct tracked *t)
         dirty_remove(c, t);
 }
 
-/* Renew the digests of changed objects, the oldest change first, until only `left` wait. */
+/* Renew the digests of changed objects, the oldest change first, until only `left` objects
+ * remain. */
 static void digests_renew(struct cluster *c, unsigned left)
 {
     while (c->dirty_count > left) {
@@ -232,7 +234,7 @@ uint64_t cluster_objects_digest(struct cluster *c)
     uint64_t members = mix(c->node_id_max);
     for (unsigned i = 0; i < c->departed_count; i++)
         members = mix(members + 2 * (uint64_t)c->departed[i].id + c->departed[i].removed);
-    /* mix(0) is 0: in the first epoch the digest is that of builds that know no epochs. */
+    /* mix(0) is 0: in the first epoch, the digest is the same as in builds that know no epochs. */
     return mix(members + c->objects_sum + mix(digest_sink_end(&d)) + mix(c->fence_digest) +
                mix(digest_bytes(c->name, strlen(c->name)) + mix(c->forming_until_ms)) +
                mix((uint64_t)c->level << 32) + mix(c->epoch - 1));

@@ -26,8 +26,8 @@ void events_expect(struct event_log *log, unsigned count)
     while (log->block_count * EVENTS_OF_BLOCK < count) {
         log->latest = xrealloc(log->latest, (log->block_count + 1) * sizeof *log->latest);
         struct event *block = xmalloc(block_bytes);
-        /* The first write to new memory takes longer than all else about an event: do it here,
-         * before the events come. */
+        /* The first write to new memory takes longer than the rest of recording an event. Do that
+         * write here, before the events come. */
         memset(block, 0, block_bytes);
         log->latest[log->block_count++] = block;
     }
@@ -48,7 +48,8 @@ void event_record(struct cluster *c, const struct event *e)
     struct event_log *log = &c->events;
     struct event *copy;
 
-    assert(e->object != 0 && e->name != NULL); /* Else no snapshot with it can be read. */
+    /* A snapshot cannot be read if one of its events has no object or no name. */
+    assert(e->object != 0 && e->name != NULL);
     events_expect(log, log->latest_count + 1);
     copy = latest(log, log->latest_count++);
     *copy = *e;

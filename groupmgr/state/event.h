@@ -1,21 +1,24 @@
-/* Events: each change of a state leaves one, and clients read them. struct event_log in record.h
- * says how they are kept. */
+/* Events: each change of a state records an event, and clients read the events. struct event_log in
+ * record.h says how they are kept. */
 #ifndef HOLDFAST_GROUPMGR_STATE_EVENT_H
 #define HOLDFAST_GROUPMGR_STATE_EVENT_H
 
 #include "groupmgr/state/record.h"
 
-/* Record a change. `text` and `candidates` (may be NULL) are copied; `name` is the object's own. */
+/* Record a change. `text` and `candidates` (may be NULL) are copied; `name` is borrowed from the
+ * object. */
 void event_record(struct cluster *c, const struct event *e);
-/* Reserve memory for the events of one command, `count` at most. Called whenever that number
+/* Reserve memory for the events of one command, `count` at most. Call this whenever that maximum
  * grows. */
 void events_expect(struct event_log *log, unsigned count);
-/* Free the name of an object that goes away or gets another one, once no event uses it. */
+/* Free the name of an object that is deleted or renamed. The name is kept until no event uses
+ * it. */
 void event_name_free(struct event_log *log, char *name);
 /* Make room for the next command's events. */
 void events_absorb(struct event_log *log);
 void events_release(struct event_log *log);
-/* Get the event numbered `n` of all ever recorded; it must not have been dropped yet. */
+/* Get event number `n`, counted over all events ever recorded. The event must not have been dropped
+ * yet. */
 const struct event *event_numbered(const struct event_log *log, uint64_t n);
 
 #endif

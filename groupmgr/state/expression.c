@@ -48,9 +48,9 @@ static void builder_nothing(struct builder *b)
     b->parts[b->part_count++] = (struct part){.start = b->e->len, .is_empty = true};
 }
 
-/* Join the last two parts. If the right part has the same operator, its members are joined to
- * the left part one by one: the new operator goes after the first of them, and all others are
- * in place already. */
+/* Join the last two parts. If the right part has the same operator, its members are joined to the
+ * left part one by one. The new operator goes after the first member; the operators for the other
+ * members are already in place. */
 static void builder_join(struct builder *b, uint32_t operator)
 {
     struct expression *e = b->e;
@@ -413,7 +413,7 @@ bool expression_holds(const uint32_t *tokens, unsigned len, const bool holds[], 
 void expression_needs(const uint32_t *tokens, unsigned len, const bool holds[], unsigned count,
                       bool ret_needed[])
 {
-    struct run runs[PROVIDERS_MAX]; /* `root` says here whether the run holds. */
+    struct run runs[PROVIDERS_MAX]; /* Here, `root` stores whether the run is true. */
     unsigned depth = 0;
 
     memset(ret_needed, true, count * sizeof *ret_needed);

@@ -1,9 +1,9 @@
-/* Dependency expressions by themselves: from text to postfix and back, and their evaluation.
- * Nothing here knows resources: operands are numbered in order of appearance. Private to groupmgr.
+/* Dependency expressions: converts them from text to postfix and back, and evaluates them. Nothing
+ * here knows resources: operands are numbered in order of appearance. Private to groupmgr.
  *
  * Each expression has one form: operands are 0, 1, 2, ... from left to right, each once, and
- * operands of the same operator are joined from the left ((a and b) and c, never a and (b and
- * c)). So equal expressions are equal bytes. */
+ * operands of the same operator are joined from the left ((a and b) and c, never a and (b and c)).
+ * So equal expressions have the same bytes. */
 #ifndef HOLDFAST_GROUPMGR_EXPRESSION_H
 #define HOLDFAST_GROUPMGR_EXPRESSION_H
 
@@ -33,18 +33,19 @@ struct expression_error {
  *   and-chain   = operand { "and" operand }
  *   operand     = "[" name "]" | "(" expression ")"
  *
- * Blanks may stand between all of these; within square brackets everything belongs to the name,
- * and "]]" is one "]". Keywords are of any case. Returns false and fills `error` if `text` has
+ * Blanks may stand between all of these; within square brackets everything belongs to the name, and
+ * "]]" is one "]". Keywords are case-insensitive. Returns false and fills `error` if `text` has
  * another form or is beyond a limit. */
 bool expression_parse(const char *text, struct arena *a, struct expression *ret,
                       const char *names[PROVIDERS_MAX], struct expression_error *error);
-/* Append the text of `e` to `text`. Round brackets stand only where one operator meets the
- * other. */
+/* Append the text of `e` to `text`. Round brackets are written only where "and" and "or" are
+ * mixed. */
 void expression_text(const struct expression *e, const char *const names[], struct bytes *text);
 
-/* Make `e` need all of `count` operands. */
+/* Set `e` to `count` operands, all joined by "and". */
 void expression_all(struct expression *e, unsigned count);
-/* Copy the tokens kept with a resource, which are sound; NULL: all of `count` operands. */
+/* Copy the tokens stored with a resource; they must be valid. If `tokens` is NULL, join all `count`
+ * operands by "and". */
 void expression_copy(struct expression *e, const uint32_t *tokens, unsigned len, unsigned count);
 /* Add one operand, joined by "and". There must be room for it. */
 void expression_add(struct expression *e);
@@ -56,11 +57,11 @@ bool expression_is_plain(const struct expression *e);
 /* Check tokens kept with a resource that has `count` providers: returns what is wrong, NULL if
  * nothing is. Works on any tokens. */
 const char *expression_fault(const uint32_t *tokens, unsigned len, unsigned count);
-/* Return whether the expression holds if the operands marked in `holds` do. NULL tokens: all of
- * `count` must hold. */
+/* Evaluate the expression; `holds` gives the value of each operand. If `tokens` is NULL, all
+ * `count` operands must be true. */
 bool expression_holds(const uint32_t *tokens, unsigned len, const bool holds[], unsigned count);
-/* Choose operands that are enough for the expression: of alternatives the first that holds already,
- * as `holds` says, else the first. */
+/* Choose operands that are enough to make the expression true. Among alternatives, choose the first
+ * one that is already true according to `holds`. If none is true, choose the first one. */
 void expression_needs(const uint32_t *tokens, unsigned len, const bool holds[], unsigned count,
                       bool ret_needed[]);
 

@@ -22,8 +22,8 @@ const char *fence_value_fault(const char *name, const char *value);
 bool fence_name_is_valid(const char *name);
 /* Read one item of a level's list. */
 bool fence_item_parse(const char *text, size_t len, struct fence_item *ret);
-/* Get the fence levels of `n` with the level `changed` replaced, or left out if there are no
- * `devices`. The caller frees the text. */
+/* Get the fence levels of `n`, with `devices` as the new list of the level `changed`. If `devices`
+ * is empty, leave that level out. The caller frees the text. */
 char *fence_levels_with(const struct node *n, unsigned changed, const struct name_list *devices,
                         size_t *ret_len);
 

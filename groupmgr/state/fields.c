@@ -36,8 +36,8 @@ bool field_array(struct field_writer *w, const char *key, uint32_t items)
 
 /* ---------------------------------------------------------------- reading */
 
-/* Get the kind of a key, one of 64. Most fields of most objects are absent, and most of these are
- * of a kind that the map does not have at all: such fields need not be looked for. */
+/* Get the kind of a key, one of 64. Most fields of most objects are absent. Usually the map has no
+ * key of the same kind as an absent field, so the search for that field can be skipped. */
 static uint64_t kind_of(const char *key, size_t len)
 {
     return (uint64_t)1 << ((len + 7 * (size_t)(unsigned char)key[0]) % 64);

@@ -1,5 +1,5 @@
-/* Maps that leave out fields which say nothing (0, false, NULL): commands and snapshots consist
- * of them. Private to groupmgr.
+/* Maps that leave out fields without a value (0, false, NULL). Commands and snapshots consist of
+ * such maps. Private to groupmgr.
  *
  * A map announces its size before its pairs, so a writer goes over its fields twice: first with a
  * NULL sink, to count them, and then to write them. */
@@ -18,8 +18,8 @@ typedef void fields_fn(const void *object, struct field_writer *w);
 /* Write `object` as a map of the fields that `fields` names. */
 void fields_write(const void *object, fields_fn *fields, struct sink *s);
 
-/* True if a field is to be written now. Inline, since most fields of most objects are absent: a
- * snapshot of 40,000 resources asks some three million times. */
+/* True if the field must be written now. Inline, since most fields of most objects are absent: a
+ * snapshot of 40,000 resources calls this about three million times. */
 static inline bool field_present(struct field_writer *w, bool present)
 {
     w->count += present;
@@ -63,8 +63,8 @@ bool field_object(struct field_writer *w, const char *key, bool present);
 /* Begin an array, unless it has no items. True if the caller must write the items now. */
 bool field_array(struct field_writer *w, const char *key, uint32_t items);
 
-/* Reads a map written by fields_write(). An absent field reads as 0, false or NULL; a value of
- * the wrong type or out of range makes the reader `bad` for good and reads as 0. */
+/* Reads a map written by fields_write(). An absent field reads as 0, false or NULL; a value of the
+ * wrong type or out of range reads as 0 and marks the reader as `bad` permanently. */
 struct field_reader {
     const struct value *map;
     uint32_t seen;
@@ -75,7 +75,7 @@ struct field_reader {
 
 void fields_begin(struct field_reader *r, const struct value *v);
 /* True if the reader is not bad and every field of the map was read: a field that this version does
- * not know must not be dropped in silence. */
+ * not know must not be dropped silently. */
 bool fields_end(const struct field_reader *r);
 
 uint64_t read_uint(struct field_reader *r, const char *key, uint64_t max);
@@ -97,7 +97,8 @@ void life_read(struct field_reader *r, struct life_facts *ret);
 
 /* Write the fields of a struct property. */
 void property_fields(const void *object, struct field_writer *w);
-/* Read a property, which points into `v`, and into `a` for text that must end in a NUL. */
+/* Read a property. The result points into `v`. Its text must end in a NUL, so the text is copied
+ * into `a`. */
 bool property_read(const struct value *v, struct arena *a, struct property *ret);
 
 #endif

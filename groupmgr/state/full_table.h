@@ -1,15 +1,16 @@
-/* Gives uthash's tables their full size from the beginning, in a file that includes this last.
+/* Gives uthash's tables their full size from the beginning. A file that wants such tables must
+ * include this header last.
  *
  * A table that grows writes to all its objects. While a forked process writes a snapshot, the first
  * write to each page copies the page: with 65,536 objects, growing would stop the loop for 0.1 s. A
- * table of full size takes 256 KiB. With the most objects that a cluster may have, its chains have
- * four each. */
+ * table of full size takes 256 KiB. With the maximum number of objects in a cluster, each chain has
+ * four objects. */
 #ifndef HOLDFAST_GROUPMGR_FULL_TABLE_H
 #define HOLDFAST_GROUPMGR_FULL_TABLE_H
 
 #include <uthash.h>
 
-#ifndef FULL_TABLE_LOG2 /* Tests have smaller ones: they make thousands of clusters. */
+#ifndef FULL_TABLE_LOG2 /* Tests use smaller tables: they make thousands of clusters. */
 #define FULL_TABLE_LOG2 14U
 #endif
 

@@ -1,7 +1,7 @@
 /* Groups in an order that the caller keeps. Private to groupmgr.
  *
- * Removing a group at the beginning of a list costs as little as adding one at the end, since it
- * moves the shorter side of the list. Callers that work through a list remove groups there. */
+ * Callers that work through a list remove groups from its beginning. This costs as little as adding
+ * a group at the end, since a removal moves only the shorter side of the list. */
 #ifndef HOLDFAST_GROUPMGR_GROUP_LIST_H
 #define HOLDFAST_GROUPMGR_GROUP_LIST_H
 

@@ -3,7 +3,8 @@
  * clients see both.
  *
  * Invariant: `in_force` has only values that differ from what is set, and only while the resource
- * runs. So it has at most as many as were set when the resource was started, plus those set now. */
+ * runs. So its size is at most the number of values that were set when the resource was started,
+ * plus the number that are set now. */
 #ifndef HOLDFAST_GROUPMGR_STATE_IN_FORCE_H
 #define HOLDFAST_GROUPMGR_STATE_IN_FORCE_H
 

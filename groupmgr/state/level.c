@@ -2,10 +2,9 @@
 
 #include "groupmgr/state/refuse.h"
 
-/* Properties that came with a later level than the first. The cluster's own
- * commands and the fields of the state that came with a property are used only after a client has
- * set it. For new kinds of
- * clients' commands see cluster_level_check(). */
+/* Properties that were added after the first level. Such a property may bring new commands of the
+ * cluster itself and new fields of the state. These are used only after a client has set the
+ * property. For new kinds of clients' commands see cluster_level_check(). */
 static const struct {
     enum object_kind object;
     const char *property;
@@ -75,7 +74,7 @@ uint32_t cluster_level_check(const struct cluster *c, const struct command *cmd,
 
 /* ------------------------------------------------------------------ nodes */
 
-/* A build that is older than levels does not say which it knows: it knows only level 1. */
+/* A build from before functional levels existed reports no levels: it knows only level 1. */
 static uint32_t said_or_first(uint32_t level)
 {
     return level != 0 ? level : LEVEL_MIN;

@@ -137,8 +137,8 @@ struct node_record *failback_target(const struct cluster *c, const struct group_
     return NULL;
 }
 
-/* Below this level, only resources without dependents made a group Online or PartialOnline: a
- * group in which only a provider ran read Offline. */
+/* Below this level, only resources without dependents made a group Online or PartialOnline: if only
+ * a provider ran, the group showed as Offline. */
 enum { ALL_COUNT_LEVEL = 3 };
 
 enum group_state group_state_of(const struct group_record *g)

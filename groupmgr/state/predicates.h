@@ -27,17 +27,17 @@ static inline bool resource_is_wanted(const struct resource_record *r)
 enum group_state group_state_of(const struct group_record *g);
 bool group_has_pending(const struct group_record *g);
 bool group_runs(const struct group_record *g);
-/* True if a resource of the group is wanted online and is not. */
+/* True if a resource of the group is wanted online but is not Online. */
 bool group_is_incomplete(const struct group_record *g);
 /* True if groups may be given to `n`. */
 bool node_can_host(const struct node_record *n);
-/* True if all resources of the group are Offline and none is to start: a move only changes the
- * owner. */
+/* True if all resources of the group are Offline and none has a start planned: a move only changes
+ * the owner. */
 bool group_is_idle(const struct group_record *g);
 /* True if the group has no running operation and no pending resource. */
 bool group_rests(const struct group_record *g);
-/* Get the node that the group is to fail back to: of the nodes that are preferred to the owner, the
- * most preferred one that can own the group now. NULL if there is none. */
+/* Get the node that the group should fail back to: the first preferred owner that can own the group
+ * now. Only nodes that come before the present owner in the list count. NULL if there is none. */
 struct node_record *failback_target(const struct cluster *c, const struct group_record *g);
 /* True while the node is being fenced. */
 static inline bool node_is_being_fenced(const struct node_record *n)
@@ -50,8 +50,8 @@ static inline bool node_is_up(const struct node_record *n)
     return n->node.state == NODE_UP || n->node.state == NODE_PAUSED;
 }
 
-/* True if no data folder belongs to the node. The folder of the next daemon that joins under the
- * node's name then becomes the node's. */
+/* True if no data folder belongs to the node. When a daemon next joins under the node's name, its
+ * folder becomes the node's data folder. */
 bool node_is_vacant(const struct cluster *c, const struct node_record *n);
 /* Count the nodes that may own groups: all but witnesses. */
 unsigned hosts_count(const struct cluster *c);
@@ -59,7 +59,7 @@ bool is_among(uint32_t node, const uint32_t *nodes, unsigned count);
 /* Count the nodes that are up and may own groups. */
 unsigned hosts_up(const struct cluster *c);
 /* Get the position of the first resource of `g` that does not have `n` among its possible owners;
- * resource_count if all have. */
+ * resource_count if there is no such resource. */
 unsigned group_first_impossible(const struct group_record *g, const struct node_record *n);
 /* True if all resources of `g` have `n` among their possible owners, whatever the state of `n`. */
 bool group_possible_on(const struct group_record *g, const struct node_record *n);

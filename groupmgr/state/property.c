@@ -166,10 +166,10 @@ static void private_set(struct resource_record *r, const struct property *p)
 }
 
 /* Return whether a new value waits for the next online. A handler gets the settings when its
- * resource comes online, and only StopTimeout again when the resource stops. */
+ * resource comes online. When the resource stops, the handler gets only StopTimeout again. */
 static bool waits_for_online(const struct cluster *c, const struct common *common, const char *name)
 {
-    enum { SINCE_LEVEL = 3 }; /* Before, the answer was the same for each private property. */
+    enum { SINCE_LEVEL = 3 }; /* At lower levels, every private property waits. */
 
     if (common != NULL)
         return common->for_handler;

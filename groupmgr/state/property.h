@@ -1,6 +1,6 @@
-/* Properties by name, as commands bring them: common ones (common_property.h) have a
- * meaning here, all others of a resource are private to its handler and stored
- * as given. */
+/* Checks and sets the properties that commands give by name. Common properties (common_property.h)
+ * have a meaning for the state machine. All other properties of a resource are private to its
+ * handler and are stored as given. */
 #ifndef HOLDFAST_GROUPMGR_STATE_PROPERTY_H
 #define HOLDFAST_GROUPMGR_STATE_PROPERTY_H
 
@@ -19,8 +19,8 @@ bool resource_properties_set(const struct cluster *c, struct resource_record *r,
                              const struct property_list *list);
 /* True if a resource's handler learns of a change of property `name` only with the next online. */
 bool resource_property_waits(const struct cluster *c, const char *name);
-/* Convert private properties that bear the name of a common one of `level`: each becomes the common
- * one if its value is valid there, else it is dropped. */
+/* Convert each private property that has the name of a common property at `level`. If its value is
+ * valid for the common property, the value moves there. Otherwise it is dropped. */
 void resource_private_adopt(struct resource_record *r, uint32_t level);
 void property_release(struct property *p);
 

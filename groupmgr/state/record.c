@@ -14,7 +14,7 @@
 
 #include "groupmgr/state/full_table.h" /* Must be the last include. */
 
-/* Tables have the folded names as keys, so that names are found without case. */
+/* Tables use the lower-case names as keys, so that look-ups ignore case. */
 char *name_fold(const char *name)
 {
     char *folded = xstrdup(name);
@@ -126,7 +126,7 @@ static void prefetch(const void *memory, size_t size)
 
     for (size_t at = 0; at < size; at += LINE_BYTES)
         __builtin_prefetch((const char *)memory + at);
-    __asm__ volatile(""); /* Otherwise gcc takes the function for one without effect. */
+    __asm__ volatile(""); /* Otherwise gcc assumes that the function has no effect. */
 }
 
 void group_prefetch(const struct group_record *next, const struct group_record *then)
@@ -259,8 +259,8 @@ void group_book(struct group_record *g, struct node_record *owner)
     account_update(g->cluster, g);
 }
 
-/* Reserve memory for the most events of one command. If one node owns all groups, its loss changes
- * each resource once and each group twice. */
+/* Reserve memory for the maximum number of events of one command. If one node owns all groups, its
+ * loss changes each resource once and each group twice. */
 static void expect_events(struct cluster *c)
 {
     events_expect(&c->events, c->resource_count + 2 * c->group_count);
@@ -441,7 +441,7 @@ void dependency_remove(struct resource_record *dependent, struct resource_record
 
     while (d->providers[at] != &provider->resource)
         at++;
-    assert(at < d->provider_count); /* A former provider may still stand beyond the end. */
+    assert(at < d->provider_count); /* A former provider may remain past the array's end. */
     d->provider_count--;
     memmove(&d->providers[at], &d->providers[at + 1],
             (d->provider_count - at) * sizeof *d->providers);

@@ -1,9 +1,9 @@
-/* Records of the state machine: the objects of groupmgr.h with what only the rules need to know,
- * and the tables that find them. Private to groupmgr.
+/* Records of the state machine: the objects of groupmgr.h, extended by data that only the rules
+ * need, and the tables that find them. Private to groupmgr.
  *
  * Each record begins with its public object, so that a pointer to one is a pointer to the other.
- * Hash tables only ever answer look-ups; whatever is walked is an ordered list or array, since
- * the order decides placements. */
+ * Hash tables are used only for look-ups. All iteration uses ordered lists or arrays, since the
+ * order decides placements. */
 #ifndef HOLDFAST_GROUPMGR_RECORDS_H
 #define HOLDFAST_GROUPMGR_RECORDS_H
 
@@ -43,7 +43,7 @@ struct node_record {
     bool woken;                   /* Look at its drain and its failbacks again, drain.c. */
     /* account.h. */
     unsigned slot;      /* Number of the node among the nodes, for as long as it exists. */
-    unsigned site_slot; /* The lowest slot of a node in its site, its own if it has none. */
+    unsigned site_slot; /* Lowest slot in the node's site; its own slot if it has no site. */
     unsigned rack_slot;
     struct offer *offers; /* Its Capacities. */
     unsigned offer_count;
@@ -63,7 +63,7 @@ struct group_record {
     struct tracked tracked;
     struct queue_link queue;
     uint64_t shown_operation; /* Operation that still needs an event for its end; 0: none. */
-    uint32_t ended_code;      /* Code of the operation that ended, until an event tells it. */
+    uint32_t ended_code;      /* Code of the operation that ended, until an event reports it. */
     struct node_record *owner;
     unsigned owner_slot; /* Position in owner->groups. */
     struct timer rescue, start, failback;
@@ -93,8 +93,8 @@ struct resource_record {
     bool properties_digested;   /* `properties_digest` is up to date. */
     enum plan plan;
     enum cause plan_cause;
-    bool waits; /* Its start was given up, since a provider would not start. It is planned again
-                 * once one does. */
+    bool waits; /* Its start was given up, since a provider would not start. The start is planned
+                 * again once a provider starts. */
     struct resource_record **dependents; /* In an order that differs between replicas. */
     unsigned dependent_count;
     struct timer restart, retry;
@@ -117,18 +117,19 @@ struct session {
     UT_hash_handle by_client;
 };
 
-/* An evicted node. Kept for good, since its id must never come back; a few bytes for each
- * eviction. */
+/* An evicted node. The record is kept forever, since its id must never be reused. This costs a few
+ * bytes for each eviction. */
 struct departed {
     uint32_t id;
-    bool removed; /* From the raft configuration, too. */
+    bool removed; /* Also removed from the raft configuration. */
 };
 
-/* The events kept. Those of the last command are in `latest`, however many. The next command moves
- * the last EVENTS_MAX of all into `ring`, which owns their names and texts. The loss of one node
- * can make 70,000 events in one command, and a replica answers nobody while it applies that. To be
- * quick, events in `latest` have memory that was reserved before, and borrow the names of their
- * objects. Code that frees such a name gives it to event_name_free(). */
+/* The stored events. All events of the last command are in `latest`, without a limit. The next
+ * command moves them into `ring`, which keeps the newest EVENTS_MAX events and owns their names and
+ * texts. The loss of one node can make 70,000 events in one command, and a replica answers nobody
+ * while it applies that command. For speed, events in `latest` use memory that was reserved in
+ * advance, and borrow the names of their objects. Code that frees such a name gives it to
+ * event_name_free(). */
 struct event_log {
     struct event *ring; /* Oldest at `first`, wrapping round. */
     unsigned first;
@@ -162,7 +163,7 @@ struct cluster {
 
     struct node_record *nodes[NODES_MAX]; /* By id, ascending. */
     unsigned node_count;
-    uint32_t node_id_max;      /* The highest ever: none is given twice. */
+    uint32_t node_id_max;      /* The highest id ever used: ids are never reused. */
     struct departed *departed; /* Evicted nodes, by id, ascending. */
     unsigned departed_count;
     struct group_record *groups; /* In order of creation. */
@@ -199,8 +200,7 @@ struct cluster {
     unsigned dirty_count;
     uint64_t objects_sum, sessions_sum;
     struct group_record *reread_next; /* The next that cluster_reread() takes; NULL: the first. */
-    unsigned reread_part; /* Next part of that group: 0: the group itself, else its resource of this
-                             number. */
+    unsigned reread_part; /* Next part of that group: 0 is the group, n is its n-th resource. */
     unsigned rereads;     /* Calls of cluster_reread(). */
 };
 
@@ -236,12 +236,13 @@ void resource_rename(struct cluster *c, struct resource_record *r, const char *n
 void resource_set_text(struct resource *r, const char *text);
 /* Remove a node that owns nothing and that no list names any more. */
 void node_remove(struct cluster *c, struct node_record *n);
-/* A group must be empty, a resource without dependents. */
+/* group_remove(): the group must be empty. resource_remove(): the resource must have no
+ * dependents. */
 void group_remove(struct cluster *c, struct group_record *g);
 void resource_remove(struct cluster *c, struct resource_record *r);
 void dependency_add(struct resource_record *dependent, struct resource_record *provider);
 void dependency_remove(struct resource_record *dependent, struct resource_record *provider);
-/* Make `owner` the owner of `g`, which leaves the groups of its former owner, if any. */
+/* Make `owner` the owner of `g`. If `g` had an owner before, remove `g` from that node's groups. */
 void group_book(struct group_record *g, struct node_record *owner);
 /* Get the groups that `n` owns by Priority, the highest first, and then in order of
  * creation; the caller frees the array. */
@@ -253,11 +254,12 @@ void groups_sort_by_priority(struct group_record **groups, unsigned count);
 
 /* Three indexes of groups serve failbacks: a node's `preferring` (by preferred owners and
  * AutoFailbackType), its `drained` (by `drained_from`), and the cluster's `wishes` (by
- * `failback_at_ms`). Take a group out of these sets before any of that is changed, and put it in
- * again after. */
+ * `failback_at_ms`). Call group_unindex() before changing any of these fields of a group, and
+ * group_index() afterwards. */
 void group_unindex(struct cluster *c, struct group_record *g);
 void group_index(struct cluster *c, struct group_record *g);
-/* Set `drained_from` and update only its own set: thousands of groups may change it at once. */
+/* Set `drained_from` and update only the `drained` index: this field may change for thousands of
+ * groups at once. */
 void group_set_drained_from(struct cluster *c, struct group_record *g, uint32_t n);
 bool group_set_has(const struct group_list *set, const struct group_record *g);
 /* Free all objects and sessions, in one sweep. */

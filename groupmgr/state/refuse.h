@@ -7,8 +7,8 @@
 /* Refuse a command: write the text, which says what is wrong, into the reply and return `code`. */
 uint32_t refuse(struct reply *reply, uint32_t code, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
-/* Get the ending of a noun after `count` in a refusal. It is "s" even after 1 below SINGULAR_LEVEL,
- * since replies are part of the state. */
+/* Get the plural ending for a noun that follows `count` in a refusal. Below SINGULAR_LEVEL the
+ * ending is "s" even if `count` is 1, since replies are part of the state. */
 const char *refusal_plural_s(const struct cluster *c, unsigned count);
 /* Check the instructions of a command: 0, or an error code with detail. */
 uint32_t instructions_check(const struct instructions *given, struct reply *reply);

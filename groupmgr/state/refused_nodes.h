@@ -1,5 +1,5 @@
-/* Nodes on which a resource cannot come online, as its handler says. Most
- * resources have none, so those that have are on a list of their own. */
+/* Nodes on which a resource cannot come online, as its handler says. Most resources have no such
+ * refusals, so the resources with refusals are kept on a separate list. */
 #ifndef HOLDFAST_GROUPMGR_STATE_REFUSED_NODES_H
 #define HOLDFAST_GROUPMGR_STATE_REFUSED_NODES_H
 
@@ -12,8 +12,8 @@ void refusals_clear(struct cluster *c, struct resource_record *r);
 /* Forget the refusals on `n`, which comes up anew or is evicted. Visits only
  * resources with refusals. */
 void refusals_forget(struct cluster *c, const struct node_record *n);
-/* Put `r`, which has refusals, on the list of such resources; take it off when it
- * has none any more. */
+/* refusing_add() puts `r` on the list of resources with refusals. refusing_remove() takes `r` off
+ * that list when it has no refusals left. */
 void refusing_add(struct cluster *c, struct resource_record *r);
 void refusing_remove(struct cluster *c, struct resource_record *r);
 

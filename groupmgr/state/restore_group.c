@@ -167,8 +167,8 @@ static bool properties_read(const struct cluster *c, struct field_reader *r,
     properties = arena_alloc(&a, (sound ? count + 1 : 1) * sizeof *properties);
     for (unsigned i = 0; sound && i < count; i++)
         sound = property_read(&items[i], &a, &properties[i]);
-    /* Set the properties as if a client had set them. That stores no empty ones, so a snapshot with
-     * empty ones is not sound. */
+    /* Set the properties as if a client had set them. Setting never stores an empty property, so a
+     * snapshot that has one is invalid. */
     as_set.items = properties;
     as_set.count = sound ? count : 0;
     sound = sound && resource_properties_check(c, record, &as_set, &ignored) == 0;

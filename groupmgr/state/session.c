@@ -9,7 +9,8 @@
 
 _Static_assert(SESSION_IDLE_MS_MIN == 2 * CALL_MS_MAX, "the last copy of a repeated call ends");
 
-/* Limit for one command: a clock that jumps must not make it remove all sessions. */
+/* Limit on the sessions that one command removes: a jump of the clock must not make a single
+ * command remove them all. */
 enum { FORGOTTEN_MAX = 256 };
 
 struct session *session_find(const struct cluster *c, uint64_t client)

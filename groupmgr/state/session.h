@@ -1,49 +1,50 @@
 /* Exactly once: a session keeps the reply to a client's last call, so that a later copy of the call
  * gets the same reply and does nothing.
  *
- * Invariant, from CALL_UNTIL_LEVEL on: a session is forgotten only when no copy of its call can be
- * applied any more. A copy says until when it may be applied (command.until_ms), and is refused
- * after that. This time is CALL_MS_MAX after a stamp T that the cluster had reached before the call
- * was first sent, the same in all copies. The copy that was applied first came after T in the log,
- * so at a stamp a >= T; the session is kept until a + CALL_MS_MAX at least, which is no sooner than
- * `until_ms`. All of these are stamps of the log: if a leader's clock jumps, the copies expire
- * together with the session. The time that they are compared with never goes back
- * (cluster_call_ms()).
+ * Invariant, at CALL_UNTIL_LEVEL or higher: a session is forgotten only when no copy of its call
+ * can be applied any more. A copy says until when it may be applied (command.until_ms), and is
+ * refused after that. `until_ms` is the same in all copies: T + CALL_MS_MAX, where T is a stamp
+ * that the cluster had reached before the call was first sent. The copy that was applied first came
+ * after T in the log, so it has a stamp A >= T. The session is kept at least until A + CALL_MS_MAX,
+ * which is no sooner than `until_ms`. All of these are stamps of the log: if a leader's clock
+ * jumps, the copies expire together with the session. The time that they are compared with never
+ * goes back (cluster_call_ms()).
  *
- * If a client sets no `until_ms`, each node that it calls does. The client repeats a call for at
- * most CALL_MS_MAX, so its last copy expires 2 * CALL_MS_MAX after the first was sent, and its
- * session is kept for as long (SESSION_IDLE_MS_MIN).
+ * If a client sets no `until_ms`, each node that the client calls sets it. The client repeats a
+ * call for at most CALL_MS_MAX, so its last copy expires 2 * CALL_MS_MAX after the first was sent,
+ * and its session is kept for as long (SESSION_IDLE_MS_MIN).
  *
- * Copies of an earlier call of the same client have a lower number, and are refused for that. They
- * expire before the session is forgotten, since each new call prolongs it.
+ * Copies of an earlier call of the same client have a lower number, and are refused for that
+ * reason. They expire before the session is forgotten, since each new call prolongs the session.
  *
  * Only the session keeps a call from being applied twice. So sessions do not age when the cluster's
  * time jumps, as it does when the next leader's wall clock is ahead. When the cluster reaches
  * CALL_UNTIL_LEVEL, all sessions count as just used.
  *
- * If all copies of a call have one `until_ms`, its session is kept for CALL_MS_MAX only. So 2184
- * new clients a second, SESSIONS_MAX in CALL_MS_MAX, always find room. Below CALL_UNTIL_LEVEL
- * copies never expire, and sessions are kept until the room is needed. */
+ * If all copies of a call have the same `until_ms`, its session is kept for CALL_MS_MAX only. So
+ * there is always room for 2184 new clients per second (SESSIONS_MAX per CALL_MS_MAX). Below
+ * CALL_UNTIL_LEVEL copies never expire, and sessions are kept until the room is needed. */
 #ifndef HOLDFAST_GROUPMGR_STATE_SESSION_H
 #define HOLDFAST_GROUPMGR_STATE_SESSION_H
 
 #include "groupmgr/state/record.h"
 
-/* Sessions reserved for nodes that come up, from CALL_UNTIL_LEVEL on: clients do not keep a node
- * out, however many they are. */
+/* Sessions reserved for nodes that come up, at CALL_UNTIL_LEVEL or higher. Even a large number of
+ * clients then cannot keep a node out. */
 enum { SESSIONS_OF_NODES = 2 * NODES_MAX };
 
 struct session *session_find(const struct cluster *c, uint64_t client);
 /* Check whether this copy of a call may still be applied: 0, or RPC_S_CALL_FAILED_DNE. */
 uint32_t session_check_time(const struct cluster *c, const struct command *cmd,
                             struct reply *reply);
-/* Forget calls of which no copy can be applied any more. */
+/* Forget each call whose copies have all expired. */
 void sessions_forget(struct cluster *c);
-/* Call it before the cluster's time jumps ahead by `ms`: sessions do not age by that. */
+/* Keep sessions from aging when the cluster's time jumps ahead by `ms`. Call this before the
+ * jump. */
 void sessions_skip(struct cluster *c, uint64_t ms);
 /* Count all sessions as just used. */
 void sessions_refresh(struct cluster *c);
-/* Make room for one more session, that of `cmd`; false if every session was in use a moment ago. */
+/* Make room for the new session of `cmd`; false if every session was in use a moment ago. */
 bool session_admit(struct cluster *c, const struct command *cmd);
 struct session *session_insert(struct cluster *c, uint64_t client);
 void session_remove(struct cluster *c, struct session *s);
