@@ -44,7 +44,7 @@ bool clock_is_virtual(void);
 
 /* Get the time to set a CLOCK_BOOTTIME timer to, so that it fires at `boot_ms` of clock_boot_ms().
  * The result is early enough that slewing cannot make the timer late. When the timer fires, read
- * the clock; if it is still too early, arm the timer again. Each round leaves at most a fifth of
+ * the clock; if it is still too early, arm the timer again. Each round leaves about a fifth of
  * the wait, and a wait below 8 ms is exact. */
 static inline uint64_t clock_timer_ms(uint64_t boot_ms)
 {

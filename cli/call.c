@@ -105,7 +105,7 @@ static unsigned time_left(uint64_t deadline_ms)
 }
 
 /* Make one attempt at the call. Returns true if the call has ended, with an answer or an error;
- * false if the connection broke and the call may be tried again. */
+ * false if it may be tried again: the connection broke, or only this copy was refused. */
 static bool attempt(struct cli *cli, const struct call *call, struct once *once,
                     unsigned timeout_ms, struct arena *a, const struct value **ret,
                     struct call_outcome *outcome)

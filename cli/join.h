@@ -85,8 +85,8 @@ int join_print_file(struct join *j);
 void join_fill_in(struct join *j);
 /* Returns `text` as HOST:PORT, with the usual port if it has none. NULL: it is not an address. */
 const char *join_with_port(struct arena *a, const char *text);
-/* Write the configuration with `address` and `seeds`; all other lines of an existing file are kept.
- * The daemon checks the new file first. */
+/* Write the configuration with `address` and `seeds`; in an existing file, `peers` becomes a
+ * comment and all other lines are kept. The daemon checks the new file first. */
 int join_write_file(struct join *j);
 /* Run the program `argv`, and get its output, in `a`. Returns its exit status; -1: it could not be
  * run. */

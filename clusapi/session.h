@@ -19,7 +19,7 @@ enum { SESSION_CALL_MS = 30000 };
 struct session;
 
 /* Connect to the cluster that the nodes `given` belong to, through the first one that answers.
- * Waits for a node that is starting. Returns RPC_S_SERVER_UNAVAILABLE at once if no node answers,
+ * Waits for a node that is starting. Returns RPC_S_SERVER_UNAVAILABLE if no node answers,
  * and ERROR_ACCESS_DENIED if the socket may not be opened. */
 uint32_t session_open(const struct address_list *given, struct session **ret);
 struct session *session_retain(struct session *s); /* Returns `s`. */

@@ -69,9 +69,9 @@
  * 15. If a follower that needs a snapshot cannot be reached, libraft reads the whole snapshot from
  *    the disk with every heartbeat. If the snapshot is large, the next read begins before the last
  *    has ended, and the reads use up memory, threads and disk time. Therefore the guard reads one
- *    snapshot at a time, and reading takes at most a tenth of the time. raft asks anew with each
- *    heartbeat that the follower rejects, so the guard serves only one of the requests that have
- *    piled up meanwhile.
+ *    snapshot at a time, and then pauses for ten times as long, 5 s at most. raft asks anew with
+ *    each heartbeat that the follower rejects, so the guard serves only one of the requests that
+ *    have piled up meanwhile.
  * 16. libraft takes the address for a follower's snapshot from its configuration when reading the
  *    snapshot begins (legacy.c, legacyLoadSnapshot). A change of the configuration may have freed
  *    that address before the snapshot is sent. The guard looks the address up again; a server that

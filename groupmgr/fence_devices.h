@@ -5,11 +5,12 @@
 
 #include "groupmgr/objects.h"
 
-/* A fence device: how to switch a node off. Its parameters are secret unless known to be
- * harmless (base/secret.h). */
 struct fence_value {
     char *name, *value;
 };
+
+/* A fence device: how to switch a node off. Its parameters are secret unless known to be
+ * harmless (base/secret.h). */
 struct fence_device {
     char *name;
     struct fence_value *values; /* `agent`, Fence... and the agent's own, in the order set. */

@@ -72,8 +72,8 @@ uint32_t group_cause_node(const struct group *g, enum cause cause, uint64_t inde
 bool resource_possible_on(const struct resource *r, uint32_t node);
 /* Return whether there is an operation that is not queued. */
 bool operation_runs(const struct operation *op);
-/* Append to `text` what `r` depends on, such as "([a] and [b]) or [c]". */
 struct bytes;
+/* Append to `text` what `r` depends on, such as "([a] and [b]) or [c]". */
 void resource_expression_text(const struct resource *r, struct bytes *text);
 
 /* ----------------------------------------------------------------- results */

@@ -27,6 +27,8 @@
  *   address.h   `host:port` and `unix:/path`
  *   rpc.h       servers and connections on a libuv loop
  *   client.h    the blocking client, without libuv
+ *   once.h      how a client repeats a change
+ *   facing.h, reachable.h   at which addresses other machines reach this one
  *
  * and inside: rpc_private.h (how rpc_*.c share a connection), client_private.h,
  * socket.h and resolve.h (what both sides need of the system).

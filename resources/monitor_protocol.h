@@ -20,8 +20,8 @@
  *   try_watchdog {}                           monitor_try_watchdog()
  *                -> {timeout_ms, lasts_ms}
  *   ping       {}                             answered at once
- *   shutdown   {}                             answered when nothing runs any more;
- *                                             then the monitor's process ends
+ *   shutdown   {}                             answered at once; the monitor's process
+ *                                             ends when nothing runs any more
  *
  *   from the daemon, notification (several a second, so not answered)
  *   lease      {incarnation, deadline_ms, until_ms, asked_ms}

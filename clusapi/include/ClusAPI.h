@@ -1,9 +1,9 @@
 /* The client API of failover clusters, source compatible with that of Windows.
  *
- * Include <windows.h> first. Functions that return DWORD return an error code and leave
- * GetLastError() alone. All other functions return NULL (for a handle), FALSE (for BOOL) or -1 (for
- * a state, ...StateUnknown) on failure, and GetLastError() gives the reason. ERROR_IO_PENDING (997)
- * means that a change was accepted and is going on: read the state to see how it ends.
+ * Include <windows.h> first. Functions that return DWORD return an error code; do not ask
+ * GetLastError() after them. All other functions return NULL (for a handle), FALSE (for BOOL) or -1
+ * (for a state, ...StateUnknown) on failure, and GetLastError() gives the reason. ERROR_IO_PENDING
+ * (997) means that a change was accepted and is going on: read the state to see how it ends.
  *
  * Any handle may be used by any number of threads at once. If the node that a call talks to dies,
  * or the leader changes, the call is repeated for up to 30 s; the change is made only once.

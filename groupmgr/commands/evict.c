@@ -29,7 +29,7 @@
 /* ----------------------------------------------------------------- checks */
 
 /* Find a node that is up and may own `g` instead of `n`. Among the nodes that can host groups, take
- * the one with the fewest groups. If none can host, take a paused node. */
+ * the one with the fewest groups. If none can host, take another one, such as a paused node. */
 static struct node_record *heir_of(const struct cluster *c, const struct group_record *g,
                                    const struct node_record *n)
 {

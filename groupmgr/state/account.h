@@ -88,7 +88,7 @@ void account_release(struct cluster *c);
  * none. */
 const char *account_fault(const struct cluster *c);
 
-/* ------------------------------------------------------------ capacity.c */
+/* ------------------------------------------------------------- account.c */
 
 /* Update where `g` has a place. Call this after each change of its owner, target, state or wanted
  * state. group_book(), operation_target() and the end of each group_settle() call it. */

@@ -11,7 +11,7 @@ void fence_devices_release(struct cluster *c);
 /* Update the digest of the fence devices. Call it after each change of them. */
 void fence_devices_digest(struct cluster *c);
 void fence_levels_store(struct strings *levels, const char *text, size_t len);
-/* Get what is wrong with the fence devices, or with what nodes say of them; NULL: nothing. */
+/* Get what is wrong with the fence devices; NULL: nothing. */
 const char *fence_devices_fault(const struct cluster *c);
 struct fence_device *fence_device_find(const struct cluster *c, const char *name);
 void fence_device_free(struct fence_device *d);

@@ -91,7 +91,7 @@ const struct value *read_object(struct field_reader *r, const char *key);
 /* Get the items of an array, *ret_count of them. */
 const struct value *read_array(struct field_reader *r, const char *key, uint32_t *ret_count);
 
-/* Write and read struct life_facts among the fields of a node or a command. */
+/* Write and read struct life_facts among the fields of a node. */
 void life_fields(const struct life_facts *life, struct field_writer *w);
 void life_read(struct field_reader *r, struct life_facts *ret);
 

@@ -43,7 +43,7 @@ struct node_record {
     bool woken;                   /* Look at its drain and its failbacks again, drain.c. */
     /* account.h. */
     unsigned slot;      /* Number of the node among the nodes, for as long as it exists. */
-    unsigned site_slot; /* Lowest slot in the node's site; its own slot if it has no site. */
+    unsigned site_slot; /* Slot of the site's first node; its own slot if it has no site. */
     unsigned rack_slot;
     struct offer *offers; /* Its Capacities. */
     unsigned offer_count;

@@ -1,6 +1,6 @@
 /* Shared by the files of the views only: views.c (nodes, status, types), view_group.c (groups and
- * operations), view_resource.c, view_event.c, view_copy.c, view_parts.c (what they have in
- * common). */
+ * operations), view_resource.c, view_event.c, view_copy.c, view_fence.c, view_parts.c (what
+ * they have in common). */
 #ifndef HOLDFAST_NODE_API_VIEWS_PRIVATE_H
 #define HOLDFAST_NODE_API_VIEWS_PRIVATE_H
 
