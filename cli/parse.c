@@ -256,7 +256,7 @@ static int check_number(struct cli *cli, enum option_id id, uint64_t smallest, u
     n = strtoull(text, &end, 10);
     if (!isdigit((unsigned char)text[0]) || *end != '\0' || errno != 0 || n < smallest ||
         n > largest)
-        return cli_usage(cli, "--%s %s: not a number from %u on", option_specs[id].name, text,
+        return cli_usage(cli, "--%s %s: not a number of at least %u", option_specs[id].name, text,
                          (unsigned)smallest);
     return CLI_DONE;
 }

@@ -67,7 +67,7 @@ static const struct common_meaning group_meanings[] = {
     {"FailoverPeriod", "time in which failovers are counted", IN(H)},
     {"Priority", "who starts first and gets room; disabled: not started by the cluster", CHOICE(priorities)},
     {"AutoFailbackType", "goes back to a node that it prefers, when that is there again", SWITCH},
-    {"FailbackWindowStart", "hour of the day from which on it may go back", CHOICE(nothing)},
+    {"FailbackWindowStart", "first hour of the day in which it may go back", CHOICE(nothing)},
     {"FailbackWindowEnd", "hour of the day until which it may go back", CHOICE(nothing)},
     {"DefaultOwner", "id of the node where somebody wanted it last", CHOICE(nothing)},
     {"ColdStartSetting", "starts after all nodes were down; always and allowed: if it was wanted", CHOICE(cold_starts)},
@@ -98,8 +98,8 @@ static const struct common_meaning cluster_meanings[] = {
     {"ResiliencyDefaultPeriod", "time that groups wait for a lost node to come back", IN(S)},
     {"QuarantineThreshold", "losses of a node in an hour, then it is in quarantine", CHOICE(no_limit)},
     {"QuarantineDuration", "time that a quarantine lasts", IN(S)},
-    {"MinimumNeverPreemptPriority", "groups from this Priority on are never pushed out", CHOICE(&priorities[1])},
-    {"MinimumPreemptorPriority", "groups from this Priority on push out others", CHOICE(&priorities[1])},
+    {"MinimumNeverPreemptPriority", "groups of at least this Priority are never pushed out", CHOICE(&priorities[1])},
+    {"MinimumPreemptorPriority", "groups of at least this Priority push out others", CHOICE(&priorities[1])},
     {"DrainOnShutdown", "a node that stops moves its groups away first", SWITCH},
     {"ParallelMoves", "groups that move at once in a drain or failback", PLAIN},
     {"IgnorePersistentStateOnStartup", "after all nodes were down, no group is started", SWITCH},
@@ -109,7 +109,7 @@ static const struct common_meaning cluster_meanings[] = {
 
 static const struct common_meaning fence_meanings[] = {
     {"FenceTimeout", "time that one call of its agent may take", IN(MS)},
-    {"FenceRetries", "how often more it is tried", PLAIN},
+    {"FenceRetries", "how many more times it is tried", PLAIN},
     {"FenceDelay", "time before it is used", IN(MS)},
 };
 /* clang-format on */
