@@ -5,7 +5,7 @@
 enum {
     RATE_NS_MIN = 5000000,   /* Shorter spans say too little about the counter's rate. */
     SPAN_NS_MAX = 100000000, /* The tolerance grows with the span only up to here. */
-    STEADY = 1000,           /* Reading the clocks may take 1/STEADY of the span measured. */
+    STEADY = 1000,           /* Steady clock readings take at most 1/STEADY of the span. */
 };
 
 /* Get how far the counter may run ahead of the clock before the difference counts as a pause. Even

@@ -9,11 +9,11 @@
  *      ^       |
  *      +-------+ the folder shows it; held calls are made, up to the next cut
  *
- * Invariant: the next start loads a log that raft has had in memory. While a cut is under way,
- * acked_cut() says so after a crash, too. In that case, all entries in the folder beyond the cut
- * point belong to the old log, no matter which step of the cut failed or was not reached.
- * segments_repair() then makes a valid log from the files. acked_cut() is cleared, on the disk as
- * well, before anything is written after the cut.
+ * Invariant: the next start loads a log that raft has had in memory. If the node crashes during a
+ * cut, acked_cut() still reports that cut at the next start. In that case, all entries in the
+ * folder beyond the cut point belong to the old log, no matter which step of the cut failed or was
+ * not reached. segments_repair() then makes a valid log from the files. acked_cut() is cleared, on
+ * the disk as well, before anything is written after the cut.
  *
  * Once the folder shows that a cut succeeded, only a write can change that, and all writes are held
  * here.
@@ -33,7 +33,7 @@
 
 enum {
     CUT_PATIENCE_MS = 10000,    /* Longest wait for the disk after earlier writes have ended. */
-    CUT_WRITING_BYTES = 1 << 20 /* Hold further entries while so many are being written. */
+    CUT_WRITING_BYTES = 1 << 20 /* Hold entries while this many bytes are being written. */
 };
 
 /* A call that may be held. Embedded in the caller's struct. */
@@ -65,8 +65,8 @@ void cut_do(struct cut *c, struct cut_call *call);
 void cut_begin(struct cut *c, uint64_t index);
 /* Hold calls until all full segments are closed. raft_uv closes them on a thread, one after the
  * other, and reports no error of it. No later segment may be closed after one that stays open: the
- * next start would find a gap (snapshot.c). Closing may also only be slow: a disk may take entries
- * at once and rename files slowly. */
+ * next start would find a gap (snapshot.c). An open segment need not mean an error: a disk may
+ * write entries quickly but rename files slowly. */
 void cut_hold_until_closed(struct cut *c);
 /* Check whether the cut, or the closing of full segments, has finished. Call cut_look() at the end
  * of every turn of the loop. */

@@ -12,7 +12,7 @@ struct part {
 struct parts {
     struct raft_io_send *user;
     raft_io_send_cb cb;
-    unsigned waiting; /* Callbacks that are still to come, and 1 while parts_send() runs. */
+    unsigned waiting; /* Callbacks that are still to come, plus 1 while parts_send() runs. */
     int status;       /* The first error; 0: none. */
 };
 

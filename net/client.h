@@ -24,7 +24,7 @@ void client_close(struct client *c); /* NULL is fine. */
  * On success, *ret_result lives in `a`. On an error that the server sent, *ret_message (in `a`, ""
  * if it sent none) is its text. After a time-out or a broken connection (RPC_S_CALL_FAILED, 1726)
  * the client is unusable and only client_close() is allowed. The call may or may not have taken
- * effect, so repeat a call that changes something with the same client id and sequence. */
+ * effect, so use the same client id and sequence when you repeat a call that changes something. */
 uint32_t client_call(struct client *c, const char *method, const struct bytes *params,
                      unsigned timeout_ms, struct arena *a, const struct value **ret_result,
                      const char **ret_message);

@@ -78,7 +78,7 @@ void daemon_on_majority_ends(uint32_t id, void *data)
     if (d->stop != NULL || d->incarnation == 0 || n == NULL || n->state != NODE_DOWN)
         return;
     log_warn("daemon",
-             "%s stops, and without it there is no majority: what runs here is stopped in order",
+             "%s is stopping, and without it there is no majority: stopping this node's services",
              n->name);
     d->exit_status = EXIT_TEMPORARY;
     d->stop = stop_begin_for_majority(d);

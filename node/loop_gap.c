@@ -77,8 +77,8 @@ static void keep_longer(struct gap *longest, struct gap gap)
         *longest = gap;
 }
 
-/* Runs just before the loop polls again. The loop was idle within the last poll, and busy
- * otherwise. */
+/* Runs just before the loop polls again. The loop was busy since the previous call, except for the
+ * time that it waited in the poll. */
 static void on_turn(uv_prepare_t *turn)
 {
     struct loop_gap *g = turn->data;

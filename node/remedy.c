@@ -11,8 +11,8 @@
 #define REPLACE JOIN " --replace"
 #define CREATE "`holdfast cluster create"
 
-/* Configuration file that the image's entrypoint writes. With that image, a recommended command
- * must run in a container of its own. */
+/* Configuration file that the container image's entrypoint writes. If the node runs from that
+ * image, a command that a message recommends must be run in a separate container. */
 static const char container_path[] = "/run/holdfast/holdfast.conf";
 
 /* Append a path as a shell takes it: quoted if it has to be. */

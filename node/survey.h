@@ -1,7 +1,7 @@
-/* Finds out what would be lost if the cluster went on with this node alone: the end of this node's
- * log, the state that this log makes, and which other members can be reached, with the ends of
- * their logs. Changes nothing. Takes a second or two, since lost members are waited for. Loop
- * thread; the log is read on a thread of the pool. */
+/* Finds out what would be lost if the cluster went on with this node alone. To do so, it finds
+ * where this node's log ends, which state results from that log, which other members can be
+ * reached, and where their logs end. Changes nothing. Takes a second or two, since lost members are
+ * waited for. Loop thread; the log is read on a thread of the pool. */
 #ifndef HOLDFAST_NODE_SURVEY_H
 #define HOLDFAST_NODE_SURVEY_H
 
@@ -23,7 +23,7 @@ struct survey_config {
     struct peers *peers;
     struct cluster *state; /* The state as far as it is applied. */
     uint32_t self;
-    bool self_witness;   /* This node is a witness, by its file. */
+    bool self_witness;   /* The configuration file says that this node is a witness. */
     bool self_waiting;   /* marks_is_waiting() of this node. */
     const bool *closing; /* The daemon is closing: nothing in this struct may be used any more. */
 };

@@ -36,8 +36,8 @@ bool field_array(struct field_writer *w, const char *key, uint32_t items)
 
 /* ---------------------------------------------------------------- reading */
 
-/* Get the kind of a key, one of 64. Most fields of most objects are absent. Usually the map has no
- * key of the same kind as an absent field, so the search for that field can be skipped. */
+/* Hash a key to one of 64 bits, its "kind". Most fields of most objects are absent. Usually the map
+ * has no key of the same kind as an absent field, so the search for that field can be skipped. */
 static uint64_t kind_of(const char *key, size_t len)
 {
     return (uint64_t)1 << ((len + 7 * (size_t)(unsigned char)key[0]) % 64);
@@ -82,8 +82,8 @@ static const struct value *field_find(struct field_reader *r, const char *key)
     return NULL;
 }
 
-/* Get the value under `key` if it has this type; NULL if there is none. Another type makes the
- * reader bad. */
+/* Get the value under `key` if it has this type; NULL if there is none. A value of another type
+ * sets `r->bad`. */
 static const struct value *field_get(struct field_reader *r, const char *key, enum value_type type)
 {
     const struct value *v = r->bad ? NULL : field_find(r, key);

@@ -78,9 +78,9 @@ bool param_is_given(const struct value *params, const char *key)
 static uint32_t refuse_unknown(const struct method *m, const struct value *key, char *fault)
 {
     const struct param *const lists[] = {m->params, common_params};
-    size_t len =
-        (size_t)snprintf(fault, PARAMS_FAULT_BYTES, "%s has no parameter `%.80s`, but:", m->name,
-                         key->type == VALUE_STR ? key->str : "(not a text)");
+    size_t len = (size_t)snprintf(fault, PARAMS_FAULT_BYTES,
+                                  "%s has no parameter `%.80s`; it takes:", m->name,
+                                  key->type == VALUE_STR ? key->str : "(not a text)");
 
     for (unsigned i = 0; i < 2; i++)
         for (const struct param *p = lists[i]; p->type != PARAM_END; p++)

@@ -7,7 +7,7 @@
 
 #include "base/bytes.h"
 
-/* Most bytes read at once. */
+/* Limit on the bytes read at once. */
 enum { LOG_TEXT_BYTES_MAX = 256 << 10 };
 
 /* Read the last `lines` of the log of `service`; *ret_end is the length of the log. `folder` holds

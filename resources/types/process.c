@@ -179,7 +179,7 @@ static void on_ran(enum guardian_command command, int wait_status, void *data)
     } else if (command == GUARDIAN_STOP && !good) {
         /* The service has ended, so StopCommand may have found nothing to stop. */
         log_info("process", "%s: %s", h->context->resource,
-                 describe(&h->arena, "after its end: StopCommand ", wait_status));
+                 describe(&h->arena, "the service had already ended; StopCommand ", wait_status));
     }
 }
 
@@ -235,7 +235,7 @@ static void on_gone(void *data)
     h->guardian = NULL;
     if (undo_for_lost_guardian(h))
         return;
-    /* If the second guardian has failed, too, wait for the budget, as for a lost node. */
+    /* If the second guardian has failed, too, wait out the TerminateBudget, as for a lost node. */
     if (h->plan.only_undo && !h->undone && !h->hurried) {
         uv_timer_start(&h->timer, on_late_gone, h->plan.budget_ms, 0);
         return;
@@ -390,8 +390,8 @@ static void process_offline(struct handler *h, const uint8_t *instructions, size
 }
 
 /* Return extra time only if StopTimeout is set. If its default were added, too, the monitor would
- * wait longer than PendingTimeout for every service that hangs. After a service that had to be
- * killed, StopCommand runs once more, and may take as long again. */
+ * wait longer than PendingTimeout for every service that hangs. If the service has to be killed,
+ * StopCommand runs a second time, and may take another StopTimeout. */
 static uint64_t process_stop_ms(const struct handler *h)
 {
     const struct handler_context *c = h->context;

@@ -146,4 +146,4 @@ def test_what_the_third_runs_goes_on_when_two_are_restarted_in_turn():
             wait_for(lambda f=log: "is running" in f.read_text().rpartition("daemon: stopped")[2])
         wait_for(all_up(c), 30)
         assert begun.read_text().split() == ["n2"]
-        assert "is stopped in order" not in (c.dir / "n2" / "log").read_text()
+        assert "stopping this node's services" not in (c.dir / "n2" / "log").read_text()
