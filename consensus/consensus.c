@@ -609,7 +609,9 @@ static raft_id heir_of(const struct consensus *c)
 
 void consensus_transfer(struct consensus *c)
 {
-    if (c->transfer != NULL || !consensus_is_leader(c))
+    /* A leader that is closing still says that it leads, but has freed what it knew of the
+     * others. */
+    if (c->closing || c->transfer != NULL || !consensus_is_leader(c))
         return;
     c->transfer = xcalloc(1, sizeof *c->transfer);
     c->transfer->data = c;

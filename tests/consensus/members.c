@@ -165,6 +165,24 @@ Test(members, the_leader_itself_can_be_removed)
     world_teardown(&w);
 }
 
+static void forget_closed(void *data)
+{
+    ((struct node *)data)->consensus = NULL;
+}
+
+Test(members, a_leader_that_is_closing_hands_nothing_over)
+{
+    struct world w;
+
+    setup(&w, 2);
+    join(&w, 2, CONSENSUS_VOTER);
+    struct node *leader = leader_of(&w);
+    consensus_close(leader->consensus, forget_closed, leader);
+    consensus_transfer(leader->consensus);
+    RUN_UNTIL(&w, leader->consensus == NULL);
+    world_teardown(&w);
+}
+
 /* As the limit of heap.h, which libraft's table of entries in use reaches after 8 million. */
 static void *small_calloc(void *data, size_t count, size_t size)
 {
