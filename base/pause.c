@@ -26,6 +26,28 @@ static bool is_steady(const struct pause_look *last, const struct pause_look *no
     return looked <= (now->before - last->after) / STEADY;
 }
 
+/* Take the counter's rate from a span in which no pause was seen. A pause in the first span looks
+ * like a fast counter, and shows only when the next span has a lower rate. Returns the ms of such a
+ * pause. */
+static uint64_t learn_rate(struct pause_meter *m, double ticks, double ns, bool steady)
+{
+    bool proves = steady && m->ticks > 0;
+
+    if (!proves && (m->ticks == 0 || m->unproved_ns > 0)) {
+        m->unproved_ticks += ticks;
+        m->unproved_ns += ns;
+    }
+    if (steady)
+        m->ticks = ticks / ns;
+    if (!proves || m->ticks == 0)
+        return 0;
+    double missed_ns = m->unproved_ticks / m->ticks - m->unproved_ns;
+    bool paused = missed_ns > tolerance_ns(m->unproved_ns);
+
+    m->unproved_ticks = m->unproved_ns = 0;
+    return paused ? (uint64_t)(missed_ns / 1e6) : 0;
+}
+
 uint64_t pause_weigh(struct pause_meter *m, const struct pause_look *now)
 {
     struct pause_look last = m->last;
@@ -50,11 +72,9 @@ uint64_t pause_weigh(struct pause_meter *m, const struct pause_look *now)
     }
     if (ns < RATE_NS_MIN)
         return 0; /* Too short a span: go on measuring from `last`. */
-    if (is_steady(&last, now))
-        m->ticks = (double)(now->before - last.after) / ns;
     m->doubted = false;
     m->last = *now;
-    return 0;
+    return learn_rate(m, (double)(now->before - last.after), ns, is_steady(&last, now));
 }
 
 uint64_t pause_look(struct pause_meter *m)

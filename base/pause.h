@@ -8,8 +8,8 @@
  *
  * pause_look() reads a few clocks and makes no system call. Even if it is interrupted, it never
  * reports more time than the clock has missed. It does not report a pause of up to PAUSE_MS_MIN. If
- * the last call was long ago, that limit rises to PAUSE_MS_UNSEEN. Each thread needs a meter of its
- * own. */
+ * the last call was long ago, that limit rises to PAUSE_MS_UNSEEN. A pause right after the first
+ * call is reported one call late. Each thread needs a meter of its own. */
 #ifndef HOLDFAST_BASE_PAUSE_H
 #define HOLDFAST_BASE_PAUSE_H
 
@@ -27,6 +27,9 @@ struct pause_look {
 struct pause_meter {
     struct pause_look last;
     double ticks; /* Counter ticks in a nanosecond; 0: not known yet. */
+    /* What counter and clock have counted while `ticks` was not known, or known from one span only.
+     * That span may have a pause in it. */
+    double unproved_ticks, unproved_ns;
     bool doubted; /* The last reading showed a pause. */
 };
 

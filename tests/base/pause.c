@@ -60,6 +60,19 @@ Test(pause, tells_once_what_the_clock_has_missed)
     cr_assert_geq(look(&m, 0.1, 0, 0), 48);
 }
 
+Test(pause, one_before_the_rate_is_known_is_told_a_look_later)
+{
+    struct pause_meter m = {0};
+
+    machine.ghz = 2;
+    look(&m, 1, 0, 0);
+    machine.paused_ms += 1000;
+    cr_assert_eq(look(&m, 12, 0, 0), 0);
+    uint64_t ms = look(&m, 20, 0, 0);
+    cr_assert(ms >= 998 && ms <= 1000, "%llu", (unsigned long long)ms);
+    cr_assert_eq(look(&m, 20, 0, 0), 0);
+}
+
 Test(pause, who_was_held_for_long_misses_no_more_of_it)
 {
     struct pause_meter m;
