@@ -8,6 +8,7 @@
 #include "base/error.h"
 #include "net/msgpack.h"
 #include "node/daemon.h"
+#include "tests/sim/disk.h"
 #include "tests/sim/member.h"
 #include "tests/sim/schedule.h"
 #include "tests/sim/truth.h"
@@ -150,8 +151,10 @@ static bool still_votes(const struct machine *m)
  * it is no member, and replaces it. */
 static bool waits_in_ignorance(const struct machine *m)
 {
-    return m->evicted && !m->left_behind && m->daemon != NULL && leader() != NULL &&
-           leader() != m && !still_votes(m) && sim.now_ns - m->evicted_ns > 20 * SECONDS &&
+    bool must_find_out = m->left_behind && disk_last(m->disk) > 0; /* By calling the others. */
+
+    return m->evicted && !must_find_out && m->daemon != NULL && leader() != NULL && leader() != m &&
+           !still_votes(m) && sim.now_ns - m->evicted_ns > 20 * SECONDS &&
            sim.now_ns - m->daemon_since_ns > 20 * SECONDS;
 }
 
