@@ -109,6 +109,15 @@ static int serve(struct config *config, bool foreground)
     return status;
 }
 
+static void tell_good(const char *path, const struct config *config)
+{
+    printf("%s: good: node %s of cluster %s, %u peer%s\n", path, config->node, config->cluster,
+           config->peer_count, plural_s(config->peer_count));
+    if (config->profile_unused)
+        printf("%s: profile = %s has no effect: [timing] sets all of its numbers\n", path,
+               config->profile);
+}
+
 int main(int argc, char **argv)
 {
     static const struct option options[] = {{"config", required_argument, NULL, 'c'},
@@ -171,11 +180,7 @@ int main(int argc, char **argv)
         return 0;
     }
     if (check) {
-        printf("%s: good: node %s of cluster %s, %u peer%s\n", path, config.node, config.cluster,
-               config.peer_count, plural_s(config.peer_count));
-        if (config.profile_unused)
-            printf("%s: profile = %s has no effect: [timing] sets all of its numbers\n", path,
-                   config.profile);
+        tell_good(path, &config);
         config_release(&config);
         return 0;
     }
