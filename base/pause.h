@@ -27,8 +27,8 @@ struct pause_look {
 struct pause_meter {
     struct pause_look last;
     double ticks; /* Counter ticks in a nanosecond; 0: not known yet. */
-    /* What counter and clock have counted while `ticks` was not known, or known from one span only.
-     * That span may have a pause in it. */
+    /* Ticks and time of the spans in which the rate was unknown, or known from one span only.
+     * A pause may hide in these spans. */
     double unproved_ticks, unproved_ns;
     bool doubted; /* The last reading showed a pause. */
 };

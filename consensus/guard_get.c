@@ -58,12 +58,12 @@ static void get_done(struct raft_io_snapshot_get *req, struct raft_snapshot *sna
     struct guard *g = get->guard;
 
     if (status != 0) {
-        raft_free(snapshot); /* Its fields are not set. */
+        raft_free(snapshot); /* A failed read leaves the fields unset. */
         get_end(get, status);
         return;
     }
     get->read = snapshot;
-    if (g->closed != NULL) { /* Nothing is sent any more. */
+    if (g->closed != NULL) { /* A closing guard sends nothing: skip the check. */
         get_end(get, 0);
         return;
     }

@@ -139,7 +139,7 @@ struct node {
     bool leaving;                  /* Orderly stop under way: receives no groups. */
     uint32_t level_min, level_max; /* Functional levels that its build knows; 0: not said yet. */
     enum log_state log;
-    bool disk_low;  /* Its disk has no room for more of the log. */
+    bool disk_low;  /* The node's disk has no room for the log. */
     bool witness;   /* The node votes and never owns a group. */
     struct why why; /* Reason for its state. */
     /* Pause and drain; they stay while the node is down. */

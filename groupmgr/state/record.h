@@ -93,7 +93,7 @@ struct resource_record {
     bool properties_digested;   /* `properties_digest` is up to date. */
     enum plan plan;
     enum cause plan_cause;
-    bool waits; /* Its start was given up, since a provider would not start. The start is planned
+    bool waits; /* The start was given up, since a provider would not start. The start is planned
                  * again once a provider starts. */
     struct resource_record **dependents; /* In an order that differs between replicas. */
     unsigned dependent_count;

@@ -170,7 +170,7 @@ bool view_resource_may_still_run(const struct view *v, const struct resource *r)
     if (r->state != RESOURCE_OFFLINE || r->why.cause != CAUSE_NODE_LEASE_EXPIRED)
         return false;
     owner = cluster_node(v->cluster, r->group->owner);
-    if (owner == NULL || r->since_ms < owner->since_ms) /* It ended in an earlier node loss. */
+    if (owner == NULL || r->since_ms < owner->since_ms) /* Ended by an earlier node loss. */
         return false;
     return node_awaits_fencing(v->cluster, owner) || (r->group->ending_ms != 0 && r->budget_ms > 0);
 }
