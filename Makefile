@@ -40,12 +40,15 @@ BASE      := $(call objects,$(call sources,base))
 NET       := $(call objects,$(call sources,net))
 GROUPMGR  := $(call objects,$(call sources,groupmgr))
 CONSENSUS := $(call objects,$(call sources,consensus))
-RESOURCES := $(call objects,$(call sources,resources))
+# The descriptions of the types are plain data, which every program may link.
+TYPES_DATA := resources/types/types.c resources/types/properties.c resources/types/encoding.c \
+    $(wildcard resources/types/*/type.c)
+RESOURCES := $(call objects,$(sort $(filter-out resources/driver/%,$(call sources,resources)) $(TYPES_DATA)))
 NODE      := $(call objects,$(call sources,node))
 CLI       := $(call objects,$(call sources,cli))
 CLUSAPI   := $(call objects,$(call sources,clusapi))
 # What properties there are and what they mean, as plain data: for the command.
-PROPERTIES := $(call objects,groupmgr/state/common_table.c groupmgr/state/common_meaning.c resources/types/types.c)
+PROPERTIES := $(call objects,groupmgr/state/common_table.c groupmgr/state/common_meaning.c $(TYPES_DATA))
 # What the client side needs of net/: no libuv.
 CLIENTNET := $(call objects,$(addprefix net/,client.c client_connect.c facing.c once.c reachable.c resolve.c socket.c address.c msgpack.c msgpack_scan.c))
 
@@ -54,7 +57,16 @@ LIBS_CLIENT  := -lmsgpackc
 LIBS_NET     := -luv -lmsgpackc
 LIBS_NODE    := -lraft -linih -lz
 
-PROGRAMS := $(BUILD)/holdfastd $(BUILD)/holdfast-monitor $(BUILD)/holdfast $(BUILD)/libclusapi.so
+# Each folder of resources/types/ with a driver.c makes a driver. Its file libs, if it has one,
+# names the libraries that it needs, as pkg-config knows them.
+DRIVER_NAMES := $(patsubst resources/types/%/driver.c,%,$(wildcard resources/types/*/driver.c))
+DRIVERS      := $(addprefix $(BUILD)/drivers/,$(DRIVER_NAMES))
+DRIVER_KIT   := $(call objects,$(wildcard resources/driver/*.c resources/run/hold*.c) $(TYPES_DATA) \
+    $(addprefix resources/run/,cgroup.c exec.c realtime.c self.c tree.c) net/msgpack.c net/msgpack_scan.c)
+driver_own   = $(call objects,$(filter-out %/type.c,$(wildcard resources/types/$(1)/*.c)))
+driver_flags = $(if $(wildcard resources/types/$(1)/libs),$(shell pkg-config $(2) $(file <resources/types/$(1)/libs)))
+
+PROGRAMS := $(BUILD)/holdfastd $(BUILD)/holdfast-monitor $(BUILD)/holdfast $(BUILD)/libclusapi.so $(DRIVERS)
 
 .PHONY: all build help
 all:
@@ -76,6 +88,11 @@ $(BUILD)/libclusapi.so: $(CLUSAPI) $(CLIENTNET) $(BASE)
 	$(Q)$(CC) $(LDFLAGS) -shared -Wl,-soname,libclusapi.so.0 -o $@ $^ $(LIBS_CLIENT) $(LIBS_BASE)
 	$(Q)ln -sf libclusapi.so $(BUILD)/libclusapi.so.0
 $(BUILD)/clusapi/%.o: CPPFLAGS += -Iclusapi/include
+$(foreach name,$(DRIVER_NAMES),$(eval $(BUILD)/drivers/$(name): $(call driver_own,$(name))))
+$(DRIVERS): $(DRIVER_KIT) $(BASE)
+	@mkdir -p $(@D)
+	@$(if $(V),,echo "  LINK  $@")
+	$(Q)$(CC) $(LDFLAGS) -o $@ $^ $(call driver_flags,$(@F),--libs) $(LIBS_CLIENT) $(LIBS_BASE)
 
 # For use from the tree; `make install` writes one for $(PREFIX).
 $(BUILD)/clusapi.pc: clusapi/clusapi.pc.in
@@ -105,7 +122,7 @@ SHELF_STATE := $(call objects,$(wildcard groupmgr/state/*.c))
 SHELF_RULES := $(SHELF_STATE) $(call objects,$(wildcard groupmgr/rules/*.c))
 SHELF_COMMANDS := $(SHELF_RULES) $(call objects,$(wildcard groupmgr/commands/*.c))
 SHELF_RUN := $(call objects,$(wildcard resources/run/*.c))
-SHELF_TYPES := $(SHELF_RUN) $(call objects,$(wildcard resources/types/*.c))
+SHELF_TYPES := $(SHELF_RUN) $(call objects,$(sort $(wildcard resources/types/*.c) $(TYPES_DATA)))
 SHELF_MONITOR := $(SHELF_TYPES) $(call objects,$(wildcard resources/monitor/*.c) resources/monitor_protocol.c)
 SHELVES := $(addprefix $(BUILD)/tests/shelf-,state rules commands groupmgr run types monitor)
 $(BUILD)/tests/shelf-state: $(SHELF_STATE) $(BASE)
@@ -113,7 +130,7 @@ $(BUILD)/tests/shelf-rules: $(SHELF_RULES) $(BASE)
 $(BUILD)/tests/shelf-commands: $(SHELF_COMMANDS) $(BASE)
 $(BUILD)/tests/shelf-groupmgr: $(GROUPMGR) $(BASE)
 $(BUILD)/tests/shelf-run: $(SHELF_RUN) $(BASE)
-$(BUILD)/tests/shelf-types: $(SHELF_TYPES) $(BASE)
+$(BUILD)/tests/shelf-types: $(SHELF_TYPES) $(NET) $(BASE)
 $(BUILD)/tests/shelf-monitor: $(SHELF_MONITOR) $(NET) $(BASE)
 $(SHELVES):
 	@mkdir -p $(@D)
@@ -129,7 +146,7 @@ $(BUILD)/tests/unit-consensus: $(call tests_of,consensus) $(CONSENSUS) $(NET) $(
 $(BUILD)/tests/log-lives: $(call tests_of,log_lives) $(CONSENSUS) $(NET) $(BASE)
 	@$(if $(V),,echo "  LINK  $@")
 	$(Q)$(CC) $(LDFLAGS) -o $@ $^ $(LIBS_NODE) $(LIBS_NET) $(LIBS_BASE)
-$(BUILD)/tests/unit-resources: $(call tests_of,resources) $(RESOURCES) $(NET) $(BASE) | $(BUILD)/holdfast-monitor
+$(BUILD)/tests/unit-resources: $(call tests_of,resources) $(RESOURCES) $(NET) $(BASE) | $(BUILD)/holdfast-monitor $(DRIVERS)
 	@$(if $(V),,echo "  LINK  $@")
 	$(Q)$(CC) $(LDFLAGS) -o $@ $^ -lcriterion $(LIBS_NET) $(LIBS_BASE)
 $(BUILD)/tests/unit-node: $(call tests_of,node) $(NODE) $(CONSENSUS) $(RESOURCES) $(GROUPMGR) $(NET) $(BASE)
@@ -245,6 +262,7 @@ INSTALLED  = $(PREFIX)/sbin/holdfastd $(PREFIX)/sbin/holdfast-monitor $(PREFIX)/
     $(MANDIR)/man1/holdfast.1 $(MANDIR)/man5/holdfast.conf.5 $(MANDIR)/man8/holdfastd.8 \
     $(MANDIR)/man8/holdfast-monitor.8 $(COMPLETION)/holdfast $(UNITDIR)/holdfastd.service $(SAMPLE) \
     $(PREFIX)/bin/holdfast-faults $(MANDIR)/man1/holdfast-faults.1 $(COMPLETION)/holdfast-faults \
+    $(addprefix $(PREFIX)/lib/holdfast/drivers/,$(DRIVER_NAMES)) \
     $(addprefix $(FAULTS)/,$(FAULTS_PARTS) faults-shim.so cluster docker-compose.yml)
 # What holdfast-faults works with: tests/faults, and of tests/chaos what is not for this tree only.
 FAULTS       = $(PREFIX)/lib/holdfast
@@ -269,6 +287,7 @@ install-programs: build
 	$(call to,755,$(BUILD)/holdfastd,$(PREFIX)/sbin/holdfastd)
 	$(call to,755,$(BUILD)/holdfast-monitor,$(PREFIX)/sbin/holdfast-monitor)
 	$(call to,755,$(BUILD)/holdfast,$(PREFIX)/bin/holdfast)
+	$(foreach name,$(DRIVER_NAMES),$(call to,755,$(BUILD)/drivers/$(name),$(PREFIX)/lib/holdfast/drivers/$(name)) &&) true
 	$(call to,644,$(BUILD)/libclusapi.so,$(LIBDIR)/libclusapi.so.0)
 	$(call to,644,scripts/holdfast.bash-completion,$(COMPLETION)/holdfast)
 install-faults: faults-build
@@ -297,7 +316,7 @@ install-files: install-programs install-faults manuals
 uninstall:
 	rm -f $(addprefix $(DESTDIR),$(INSTALLED))
 	@rmdir $(DESTDIR)$(PREFIX)/include/clusapi $(DESTDIR)$(dir $(SAMPLE)) \
-	    $(addprefix $(DESTDIR)$(FAULTS),/faults /chaos /) 2>/dev/null || true
+	    $(addprefix $(DESTDIR)$(FAULTS),/faults /chaos /drivers /) 2>/dev/null || true
 
 # `make deb`: three Debian packages in build/deb.
 deb:
@@ -413,7 +432,7 @@ SIM_PRODUCT := $(filter-out base/memory.c base/clock.c base/log.c base/reset_mar
     $(call sources,groupmgr) net/msgpack.c net/msgpack_scan.c net/address.c \
     $(filter-out %/acked.c %/aio.c %/disk_check.c %/segments.c %/room.c %/transport.c %/heap.c %/history.c,$(wildcard consensus/*.c)) \
     $(filter-out $(addprefix node/,main.c config.c config_keys.c mark_store.c notify.c hangup.c daemon_supervisor.c own_id.c farewell.c peers_file.c peer_ids.c container.c doubt.c loop_gap.c aio_room.c machine_id.c own_name.c api/resource_logs.c log_keeper.c),$(call sources,node)) \
-    $(addprefix resources/,fence_metadata.c monitor_link.c monitor_orders.c monitor_protocol.c types/properties.c types/types.c) \
+    $(addprefix resources/,fence_metadata.c monitor_link.c monitor_orders.c monitor_protocol.c) $(TYPES_DATA) \
     $(addprefix resources/monitor/,host.c lease_expiry.c lease.c life.c self_fencing.c unit.c unit_checks.c unit_budget.c unit_timeout.c watchdog.c)
 # The product's own own_id.c, above small files that tests/sim/folder.c keeps.
 SIM_PRODUCT := $(filter-out node/small_file.c,$(SIM_PRODUCT)) node/own_id.c

@@ -21,6 +21,7 @@
 #include "resources/run/leftover.h"
 #include "resources/run/realtime.h"
 #include "resources/run/self.h"
+#include "resources/types/driven.h"
 
 static const char usage[] =
     "usage: holdfast-monitor --dir DIR --node NAME [--log FILE] [--detach]\n"
@@ -239,6 +240,7 @@ static int serve(const struct options *o, int lock_fd, int ready_fd)
     realtime_enter();
     if (config.after_crash)
         end_leftovers(o->dir);
+    driven_end_leftovers(o->dir, lock_fd);
     uv_loop_init(&loop);
     if (host_open(&loop, &config, &host, message, sizeof message) != 0) {
         log_error("monitor", "%s", message);

@@ -213,6 +213,8 @@ static void unit_on_status(enum handler_status status, uint32_t code, const char
         unit_on_failure(u, code, text);
         return;
     case HANDLER_FAILED:
+    case HANDLER_STAYS_ONLINE:
+    case HANDLER_ENDED:
         unit_on_failure(u, code, text);
         return;
     }
@@ -250,6 +252,13 @@ static void unit_on_pid(long pid, void *data)
     u->env->changed(u, u->env->data);
 }
 
+static void unit_on_note(const char *text, void *data)
+{
+    const struct unit *u = data;
+
+    log_warn("resource", "%s: %s", u->name, text);
+}
+
 static const struct handler_events unit_events = {
     .status = unit_on_status,
     .checkpoint = unit_on_checkpoint,
@@ -257,6 +266,7 @@ static const struct handler_events unit_events = {
     .embedded = unit_on_embedded,
     .alive = unit_on_alive,
     .pid = unit_on_pid,
+    .note = unit_on_note,
 };
 
 /* -------------------------------------------------------------------- orders */

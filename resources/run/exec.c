@@ -29,7 +29,7 @@ static void child_fail(int report, enum guardian_stage stage)
     dprintf(2, "holdfast: cannot %s: %s\n",
             stage == STAGE_DIRECTORY ? "change to the working directory"
             : stage == STAGE_USER    ? "become the user"
-                                     : "run /bin/sh",
+                                     : "run the program",
             strerror(errno));
     _exit(127);
 }
@@ -54,8 +54,7 @@ static void child_drop_ambient(void)
     prctl(PR_CAP_AMBIENT, PR_CAP_AMBIENT_LOWER, CAP_SYS_NICE, 0, 0);
 }
 
-/* Become `user`. Name services may take long: here they hold up only this resource. */
-static bool child_become(const char *user)
+bool exec_become_user(const char *user)
 {
     const struct passwd *account;
 
@@ -96,6 +95,21 @@ static void child_tell_main(pid_t main)
         putenv(entry);
 }
 
+static void child_run_driver(const struct exec_order *o)
+{
+    const char *program = o->plan->commands[o->command];
+    /* Any of the three may have the number that another one is to get: move them away first. */
+    int report = fcntl(o->report, F_DUPFD_CLOEXEC, GUARDIAN_DRIVER_HOLDS + 1);
+    int link = fcntl(o->plan->driver->link_fd, F_DUPFD_CLOEXEC, GUARDIAN_DRIVER_HOLDS + 1);
+    int holds = fcntl(o->plan->driver->holds_fd, F_DUPFD_CLOEXEC, GUARDIAN_DRIVER_HOLDS + 1);
+
+    dup2(link, GUARDIAN_DRIVER_LINK);
+    dup2(holds, GUARDIAN_DRIVER_HOLDS);
+    execl(program, program, o->command == GUARDIAN_MAIN ? "serve" : "clean-up", o->plan->name,
+          (char *)NULL);
+    child_fail(report, STAGE_SHELL);
+}
+
 _Noreturn void exec_command(const struct exec_order *o)
 {
     const struct guardian_plan *plan = o->plan;
@@ -113,7 +127,7 @@ _Noreturn void exec_command(const struct exec_order *o)
     umask(022);
     child_set_environment(plan->environment);
     child_tell_main(o->main);
-    if (plan->user != NULL && !child_become(plan->user))
+    if (plan->user != NULL && !exec_become_user(plan->user))
         child_fail(o->report, STAGE_USER);
     if (chdir(plan->directory) != 0)
         child_fail(o->report, STAGE_DIRECTORY);
@@ -125,6 +139,8 @@ _Noreturn void exec_command(const struct exec_order *o)
     close_range(3, ~0u, CLOSE_RANGE_CLOEXEC);
     child_reset_signals();
     child_drop_ambient();
+    if (plan->driver != NULL)
+        child_run_driver(o);
     execl("/bin/sh", "sh", "-c", plan->commands[o->command], (char *)NULL);
     child_fail(o->report, STAGE_SHELL);
     _exit(127);

@@ -1,5 +1,5 @@
 /* Turns a new child of a guardian into one of the service's commands: its session, user,
- * environment and descriptors, then exec(). Private to the guardian. */
+ * environment and descriptors, then exec(). */
 #ifndef HOLDFAST_RESOURCES_EXEC_H
 #define HOLDFAST_RESOURCES_EXEC_H
 
@@ -17,5 +17,8 @@ struct exec_order {
 
 /* Call it right after the fork. Exits with 127 if the command cannot be run. */
 _Noreturn void exec_command(const struct exec_order *o);
+/* Become `user`, with its groups, HOME, USER and LOGNAME; false with errno. Call it only after a
+ * fork: name services may take long. */
+bool exec_become_user(const char *user);
 
 #endif

@@ -78,7 +78,8 @@ static void describe_stage(const struct guardian_plan *plan, int stage, int errn
     else if (stage == STAGE_USER)
         snprintf(text, size, "the service cannot run as user %.300s: %s", plan->user, why);
     else if (stage == STAGE_SHELL)
-        snprintf(text, size, "/bin/sh cannot be run: %s", why);
+        snprintf(text, size, "%.300s cannot be run: %s",
+                 plan->driver != NULL ? plan->commands[GUARDIAN_MAIN] : "/bin/sh", why);
     else if (stage == STAGE_LOG)
         snprintf(text, size, "the file for its output cannot be opened%s%.300s: %s",
                  plan->log_folder != NULL ? " in " : "",
@@ -92,7 +93,8 @@ static void hear_not_started(struct guardian *g, const struct guardian_message *
     char text[512];
 
     describe_stage(&g->plan, m->value, m->detail, text, sizeof text);
-    g->events->not_started(error_from_errno(m->detail), text, g->data);
+    if (g->events->not_started != NULL)
+        g->events->not_started(error_from_errno(m->detail), text, g->data);
 }
 
 static void hear(struct guardian *g, const struct guardian_message *m)
@@ -101,16 +103,19 @@ static void hear(struct guardian *g, const struct guardian_message *m)
     pace_end(&g->all->pace, &g->turn);
     switch (m->news) {
     case GUARDIAN_STARTED:
-        g->events->started(m->value, g->data);
+        if (g->events->started != NULL)
+            g->events->started(m->value, g->data);
         return;
     case GUARDIAN_NOT_STARTED:
         hear_not_started(g, m);
         return;
     case GUARDIAN_EXITED:
-        g->events->exited(m->value, g->data);
+        if (g->events->exited != NULL)
+            g->events->exited(m->value, g->data);
         return;
     case GUARDIAN_RAN:
-        g->events->ran((enum guardian_command)m->detail, m->value, g->data);
+        if (g->events->ran != NULL)
+            g->events->ran((enum guardian_command)m->detail, m->value, g->data);
         return;
     case GUARDIAN_EXPIRED:
         log_error("guardian",
@@ -262,7 +267,8 @@ static void guardian_died(struct guardian *g, int status)
               (int)g->pid, WIFSIGNALED(status) ? "signal" : "status",
               WIFSIGNALED(status) ? WTERMSIG(status) : WEXITSTATUS(status));
     g->lost = true;
-    g->events->lost(g->data);
+    if (g->events->lost != NULL)
+        g->events->lost(g->data);
     uv_timer_start(&g->all->sweep, guardians_on_sweep, 0, SWEEP_MS);
 }
 
@@ -413,7 +419,8 @@ static void guardian_on_turn(struct turn *t)
         if (rc == 0)
             return;
         snprintf(text, sizeof text, "its guardian process could not be made: %s", why);
-        g->events->not_started(rc, text, g->data);
+        if (g->events->not_started != NULL)
+            g->events->not_started(rc, text, g->data);
     }
     guardian_end(g);
 }
@@ -459,8 +466,14 @@ static void guardian_say(struct guardian *g, enum guardian_order order, int comm
 
 void guardian_run(struct guardian *g, enum guardian_command command)
 {
-    assert(command != GUARDIAN_MAIN && g->plan.commands[command] != NULL);
+    assert((command != GUARDIAN_MAIN || g->plan.driver != NULL) &&
+           g->plan.commands[command] != NULL);
     guardian_say(g, GUARDIAN_RUN, (int)command);
+}
+
+void guardian_kill_driver(struct guardian *g)
+{
+    guardian_say(g, GUARDIAN_KILL_DRIVER, 0);
 }
 
 void guardian_set_undo(struct guardian *g, uint32_t undo_ms)

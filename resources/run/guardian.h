@@ -19,6 +19,11 @@
  * If guardians and monitor are killed at the same moment, the kernel ends the services, on machines
  * that allow them a PID namespace (pid_namespace.h).
  *
+ * A resource whose type has a driver (resources/driver/driver.h) has a guardian, too, with three
+ * differences. The main process is the driver, which may end and be started again while the rest
+ * runs on. The guardian also ends what the driver holds (holds.h). And STOP, the driver's clean-up,
+ * runs even after the end of the lease if a hold asks for it.
+ *
  * A guardian keeps the monitor's lock file open: that lock is free only when the monitor and all
  * its guardians are gone, and with them all services.
  *
@@ -44,6 +49,15 @@ enum guardian_command {
     GUARDIAN_COMMAND_COUNT
 };
 
+/* The descriptors that a driver is started with. */
+enum { GUARDIAN_DRIVER_LINK = 3, GUARDIAN_DRIVER_HOLDS = 4 };
+
+struct guardian_driver {
+    int link_fd;            /* The driver's end of its link to the monitor; -1: none. */
+    int holds_fd;           /* The file of holds. */
+    const char *holds_path; /* The guardian removes the file if nothing is held any more. */
+};
+
 /* How a service runs: each command by /bin/sh -c, in a session of its own, with standard input from
  * /dev/null and its output appended to a file. The plan is borrowed until the first event. That
  * event may come long after guardian_start(), since only a few guardians start at a time. */
@@ -62,15 +76,18 @@ struct guardian_plan {
     uint32_t budget_ms;   /* Time to end the service after the end of the lease; 0: at once. */
     uint32_t undo_ms;     /* The longest time that STOP may run after everything was killed. */
     bool only_undo;       /* Run only STOP: the service ended when its first guardian was killed. */
+    /* Not NULL: MAIN and STOP are the path of a driver, not commands of the shell. */
+    const struct guardian_driver *driver;
 };
 
+/* Any but gone() may be NULL. */
 struct guardian_events {
     /* The main process now runs the command. */
     void (*started)(pid_t pid, void *data);
     /* The command could not be started; `text` says why. */
     void (*not_started)(uint32_t code, const char *text, void *data);
     /* The main process ended; `status` is that of waitpid(). The guardian now ends all other
-     * processes of the service, unless guardian_stop() was called. */
+     * processes of the service, unless guardian_stop() was called or the process was a driver. */
     void (*exited)(int status, void *data);
     /* A command that ran beside the service has ended. */
     void (*ran)(enum guardian_command command, int status, void *data);
@@ -97,8 +114,10 @@ void guardians_close(struct guardians *gs);
 struct guardian *guardian_start(struct guardians *gs, const struct guardian_plan *plan,
                                 const struct guardian_events *events, void *data);
 /* Run one of the plan's commands beside the service; ran() follows. A command that is already
- * running is not started again. */
+ * running is not started again. GUARDIAN_MAIN starts a driver again, after exited(). */
 void guardian_run(struct guardian *g, enum guardian_command command);
+/* Kill the driver and nothing else; exited() follows. */
+void guardian_kill_driver(struct guardian *g);
 /* Replace the plan's undo_ms. If STOP is already running after a kill, it keeps its old time
  * limit. */
 void guardian_set_undo(struct guardian *g, uint32_t undo_ms);

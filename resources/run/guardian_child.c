@@ -21,6 +21,7 @@
 #include "resources/run/cgroup.h"
 #include "resources/run/exec.h"
 #include "resources/run/guardian_link.h"
+#include "resources/run/holds.h"
 #include "resources/run/lease_end.h"
 #include "resources/run/log_name.h"
 #include "resources/run/log_owner.h"
@@ -44,6 +45,10 @@ enum {
      * to an earlier time. That happens when more services run (lease.h). */
     LEASE_LOOK_MS = 250,
     WAIT_MS_MAX = 3600000, /* Longest wait in one poll(); longer ones continue. */
+    /* If the monitor has not begun to stop a driven resource this long after the end of the lease,
+     * it is frozen. The guardian then acts, so that the budget is left for the clean-up. */
+    DRIVER_GRACE_MS = 100,
+    CLEAN_UP_MS = 2000, /* Time for a driver's clean-up that no hold asks for. */
 };
 
 struct warden {
@@ -209,6 +214,8 @@ static void ended(struct warden *w, pid_t pid, int status)
             main_told(w);
         w->main = 0;
         tell(w, GUARDIAN_EXITED, status, 0);
+        if (w->plan->driver != NULL)
+            return; /* The monitor decides whether another driver follows. */
         if (w->stopping && !w->killing)
             terminate_rest(w);
         else
@@ -269,6 +276,9 @@ static void kill_known(const struct warden *w)
         kill_beside(w, (enum guardian_command)i);
     if (w->in_cgroup)
         cgroup_kill(w->plan->cgroup);
+    /* Do not wait for the driver to die first: it may hang in the kernel. */
+    if (w->plan->driver != NULL)
+        holds_end(w->plan->driver->holds_fd, false);
 }
 
 /* Kill all descendants. The walk over /proc, which costs far more, finds what kill_known() does
@@ -304,6 +314,12 @@ static void obey(struct warden *w, const struct guardian_request *r)
     case GUARDIAN_RUN:
         if (r->command > GUARDIAN_MAIN && r->command < GUARDIAN_COMMAND_COUNT)
             run_beside(w, (enum guardian_command)r->command);
+        else if (w->plan->driver != NULL && w->main == 0)
+            start_main(w);
+        return;
+    case GUARDIAN_KILL_DRIVER:
+        if (w->main != 0)
+            kill(w->main, SIGKILL);
         return;
     case GUARDIAN_STOP_SOFTLY:
         w->stopping = true;
@@ -362,8 +378,11 @@ static void take_signals(struct warden *w)
 static uint64_t own_deadline(const struct warden *w)
 {
     uint64_t at_ms = w->deadline == NULL ? 0 : atomic_load(&w->deadline->at_ms);
+    uint32_t budget_ms = w->plan->budget_ms;
 
-    return at_ms == 0 ? 0 : at_ms + w->plan->budget_ms + LEASE_GRACE_MS;
+    if (w->plan->driver != NULL && !w->stopping && budget_ms > DRIVER_GRACE_MS)
+        budget_ms = DRIVER_GRACE_MS;
+    return at_ms == 0 ? 0 : at_ms + budget_ms + LEASE_GRACE_MS;
 }
 
 /* Set the timer to the deadline. A renewal moves the deadline without a message. So once per lease
@@ -440,7 +459,7 @@ static void serve(struct warden *w)
         take_signals(w);
         if (w->exec >= 0 && fds[2].revents != 0)
             main_told(w);
-        if (!reap(w) || has_undone(w))
+        if ((!reap(w) && w->plan->driver == NULL) || has_undone(w))
             break;
         if (fds[0].revents != 0)
             listen_to_monitor(w);
@@ -466,6 +485,43 @@ static void undo(struct warden *w)
     run_beside(w, GUARDIAN_STOP);
     serve(w);
     kill_everything(w);
+}
+
+/* End all that the driver holds, however long that takes. No driver may run. */
+static void end_holds(const struct warden *w)
+{
+    for (int wait_ms = 1; !holds_end(w->plan->driver->holds_fd, true);) {
+        poll(NULL, 0, wait_ms);
+        wait_ms += wait_ms < KILL_ROUND_MS_MAX ? 1 + wait_ms / 4 : 0;
+    }
+}
+
+/* Run the driver's clean-up once, for `limit_ms` at most. Neither the monitor nor the end of the
+ * lease cuts it short: it only takes things away. */
+static void clean_up(struct warden *w, uint32_t limit_ms)
+{
+    w->undo_ms = clock_boot_ms() + limit_ms;
+    run_beside(w, GUARDIAN_STOP);
+    while (reap(w) && !has_undone(w))
+        wait_for_child(wait_ms(w));
+    kill_everything(w);
+    end_holds(w);
+}
+
+/* Like undo(), for a driven resource whose processes are gone. */
+static void undo_driven(struct warden *w)
+{
+    const struct guardian_driver *driver = w->plan->driver;
+    bool has_run = w->main_group != 0 || w->plan->only_undo;
+    struct hold hold;
+
+    end_holds(w);
+    if (holds_find(driver->holds_fd, HOLD_UNDO, &hold))
+        clean_up(w, hold.undo.limit_ms);
+    else if (has_run && !w->at_once)
+        clean_up(w, CLEAN_UP_MS);
+    if (holds_are_empty(driver->holds_fd))
+        unlink(driver->holds_path);
 }
 
 /* Return whether the monitor lives. It may have died before prctl() asked for the signal. Inside a
@@ -564,10 +620,14 @@ _Noreturn void guardian_live(const struct guardian_plan *plan, const struct guar
                        .timer = -1,
                        .undo_limit_ms = plan->undo_ms,
                        .exec = -1};
-    int keep[2 + PID_NAMESPACE_FDS] = {b->link_fd, b->lock_fd, -1, -1};
+    int keep[4 + PID_NAMESPACE_FDS] = {b->link_fd, b->lock_fd, -1, -1, -1, -1};
 
+    if (plan->driver != NULL) {
+        keep[2] = plan->driver->link_fd;
+        keep[3] = plan->driver->holds_fd;
+    }
     if (b->space != NULL)
-        pid_namespace_fds(b->space, keep + 2);
+        pid_namespace_fds(b->space, keep + 4);
     self_close_all_but(keep, sizeof keep / sizeof keep[0]);
     setsid();
     self_rename("hf-guardian", plan->name);
@@ -575,12 +635,17 @@ _Noreturn void guardian_live(const struct guardian_plan *plan, const struct guar
     prctl(PR_SET_PDEATHSIG, SIGTERM);
     if (!monitor_lives(&w, b->monitor))
         _exit(1);
+    if (plan->driver != NULL && plan->only_undo) /* Before the log is opened: that may block. */
+        holds_end(plan->driver->holds_fd, false);
     begin(&w);
     realtime_follow();
     if (w.main != 0)
         serve(&w);
     kill_everything(&w);
-    undo(&w);
+    if (plan->driver != NULL)
+        undo_driven(&w);
+    else
+        undo(&w);
     if (w.in_cgroup && !cgroup_remove(plan->cgroup)) {
         /* The last processes to die may not have left the cgroup yet. */
         usleep(KILL_ROUND_MS * 1000);

@@ -12,6 +12,7 @@ enum guardian_order {
     GUARDIAN_KILL, /* Kill everything, then run STOP: guardian_kill(). */
     GUARDIAN_KILL_AT_ONCE,
     GUARDIAN_SET_UNDO, /* Replace the plan's undo_ms. */
+    GUARDIAN_KILL_DRIVER,
 };
 
 struct guardian_request {

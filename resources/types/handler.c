@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "resources/types/driven.h"
 #include "resources/types/dummy.h"
 #include "resources/types/process.h"
 
@@ -9,6 +10,8 @@ static const struct handler_ops *const handlers[] = {&dummy_handler, &process_ha
 
 const struct handler_ops *handler_find(const struct type *type)
 {
+    if (type->driver != NULL)
+        return &driven_handler;
     for (size_t i = 0; i < sizeof handlers / sizeof handlers[0]; i++) {
         if (strcmp(handlers[i]->type, type->name) == 0)
             return handlers[i];

@@ -30,6 +30,12 @@ enum handler_status {
     HANDLER_CANNOT_ONLINE_HERE,     /* It is useless to try again on this node
                                      * (ClusterResourceCannotComeOnlineOnThisNode). */
     HANDLER_CANNOT_ONLINE_ANYWHERE, /* It is useless to try again on any node (...OnAnyNode). */
+    /* Only in answer to offline(): the resource could not be stopped as asked, and works on. `code`
+     * and `text` say why. The monitor may answer with terminate(). */
+    HANDLER_STAYS_ONLINE,
+    /* Only while online: the resource has stopped by itself, and that is no failure. The monitor
+     * answers with terminate(). */
+    HANDLER_ENDED,
 };
 
 struct handler_events {
@@ -46,6 +52,8 @@ struct handler_events {
     void (*alive)(bool alive, const char *text, void *data);
     /* The process id to show to people; 0 for none. */
     void (*pid)(long pid, void *data);
+    /* Say why the end of the resource takes long. */
+    void (*note)(const char *text, void *data);
 };
 
 /* The context of one life. Borrowed until close() returns. */
@@ -61,6 +69,9 @@ struct handler_context {
     const char *cgroup; /* Path of a cgroup that this life may make; NULL: none. */
     uint32_t budget_ms; /* Time to end the resource after the end of the lease; 0: at once. */
     const struct type *type;
+    const char *type_name; /* As the resource has it: a member of a family has its own name. */
+    /* During offline(): the node that the group moves to, and its host. NULL: it does not move. */
+    const char *destination, *destination_host;
     const struct value *properties; /* Checked against the type, required ones are there. */
     const struct value *newest;     /* The properties as they were last set before the stop. If a
                                      * property takes effect with the next stop, read it from
@@ -73,7 +84,7 @@ struct handler_context {
  * if there are none, and are borrowed during the call: a handler looks for the
  * names it knows and ignores the rest. */
 struct handler_ops {
-    const char *type; /* Canonical name of the type. */
+    const char *type; /* Canonical name of the type; NULL: all types with a driver. */
     /* Never fails: errors are reported when the resource goes online. */
     struct handler *(*open)(const struct handler_context *context);
     /* Start. Ends with ONLINE or FAILED. */

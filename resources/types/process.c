@@ -13,10 +13,8 @@
 #include "base/error.h"
 #include "base/log.h"
 #include "base/memory.h"
-#include "resources/run/leftover.h"
 #include "resources/run/log_name.h"
-
-#define PATH_DEFAULT "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
+#include "resources/types/environment.h"
 
 enum process_state {
     PROCESS_IDLE,
@@ -268,50 +266,11 @@ static struct handler *process_open(const struct handler_context *context)
     return h;
 }
 
-/* Return whether a service inherits this variable of the monitor's environment. Only variables that
- * most programs need are passed on. Any other may hold a secret of the shell that started the
- * node. */
-static bool is_passed_on(const char *entry)
-{
-    static const char *const names[] = {
-        "PATH=", "HOME=", "USER=", "LOGNAME=", "SHELL=", "LANG=", "LANGUAGE=", "LC_", "TZ="};
-
-    for (size_t i = 0; i < sizeof names / sizeof names[0]; i++)
-        if (strncmp(entry, names[i], strlen(names[i])) == 0)
-            return true;
-    return false;
-}
-
-/* Get the service's environment: some of the monitor's variables, then the resource's, then
- * Holdfast's. If a name is set twice, the last value is used. */
-static const char *const *make_environment(struct handler *h)
-{
-    const struct handler_context *c = h->context;
-    const char **own = type_get_strings(c->type, c->properties, "Environment", &h->arena);
-    const char **all;
-    size_t count = 0, own_count = 0, n = 0;
-
-    while (environ[count] != NULL)
-        count++;
-    while (own[own_count] != NULL)
-        own_count++;
-    all = arena_alloc(&h->arena, (count + own_count + 7) * sizeof *all);
-    all[n++] = PATH_DEFAULT;
-    for (size_t i = 0; i < count; i++)
-        if (is_passed_on(environ[i]))
-            all[n++] = environ[i];
-    for (size_t i = 0; i < own_count; i++)
-        all[n++] = own[i];
-    all[n++] = arena_printf(&h->arena, "HOLDFAST_NODE=%s", c->node);
-    all[n++] = arena_printf(&h->arena, "HOLDFAST_GROUP=%s", c->group);
-    all[n++] = arena_printf(&h->arena, "HOLDFAST_RESOURCE=%s", c->resource);
-    all[n++] = arena_printf(&h->arena, "HOLDFAST_TOKEN=%" PRIu64, c->token);
-    all[n++] = arena_printf(&h->arena, LEFTOVER_MARK "=%s", c->dir);
-    return all;
-}
-
 static void process_online(struct handler *h, const uint8_t *instructions, size_t len)
 {
+    const char **own =
+        type_get_strings(h->context->type, h->context->properties, "Environment", &h->arena);
+
     (void)instructions;
     (void)len;
     h->state = PROCESS_STARTING;
@@ -326,7 +285,7 @@ static void process_online(struct handler *h, const uint8_t *instructions, size_
             },
         .directory = text_property(h, "CurrentDirectory"),
         .user = optional(h, "User"),
-        .environment = make_environment(h),
+        .environment = environment_make(h->context, own, &h->arena),
         .id = h->context->id,
         .log_folder = arena_printf(&h->arena, "%s/resources", h->context->dir),
         .cgroup = h->context->cgroup,

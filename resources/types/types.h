@@ -17,6 +17,7 @@ struct type_property {
     const char *name; /* Compared without case. */
     enum type_property_kind kind;
     bool required;            /* Must be set to come online, but not to be created. */
+    bool secret;              /* A password or a key. */
     bool assignments;         /* MULTI_SZ: each string is NAME=VALUE. */
     uint32_t min, max;        /* DWORD. */
     uint32_t default_dword;   /* DWORD. */
@@ -39,12 +40,32 @@ struct type {
     /* Name of a property such as ReadyCommand: if it is set, Online means that the resource does
      * its work, otherwise only that it was started. NULL: Online always means that it works. */
     const char *ready_property;
+
+    /* Name of the program that looks after such resources (resources/driver/driver.h). NULL: the
+     * monitor has a handler of its own for the type. */
+    const char *driver;
+    /* The type is a family: each name that begins with this text, such as "ocf:", is one of its
+     * members, and may have more properties than the family. NULL: it is no family. */
+    const char *family;
+    /* A type may be given as this text and a value for `shorthand_property`, as in
+     * "systemd:nginx". NULL: it has no such shorthand. */
+    const char *shorthand, *shorthand_property;
+    /* How long such a resource takes to end after the lease: its TerminateBudget, unless the caller
+     * gives one. If `ending_ms_for` is set, that tells it from the resource's properties. */
+    uint32_t ending_ms;
+    uint32_t (*ending_ms_for)(const struct type *t, const struct value *properties);
 };
 
 unsigned type_count(void);
 const struct type *type_at(unsigned position); /* position < type_count() */
-/* Find a type by name or alias, without regard to case; NULL if there is none. */
+/* Find a type by name or alias, without regard to case, or the family that `name` belongs to. NULL
+ * if there is none. */
 const struct type *type_find(const char *name);
+
+/* Write a description as a tree, and read one. A description that is read lives in `a`, and has no
+ * `ending_ms_for`. type_read() takes untrusted input, and returns false if it is no description. */
+void type_write(const struct type *t, struct sink *s);
+bool type_read(const struct value *v, struct arena *a, struct type *ret);
 
 const char *type_property_kind_name(enum type_property_kind kind); /* "SZ", "DWORD", "MULTI_SZ" */
 /* NULL if `t` has no private property `name`. */

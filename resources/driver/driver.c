@@ -1,0 +1,278 @@
+#include "resources/driver/driver.h"
+
+#include <assert.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <poll.h>
+#include <signal.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <sys/socket.h>
+#include <time.h>
+
+#include "base/clock.h"
+#include "base/error.h"
+#include "net/msgpack.h"
+#include "resources/run/guardian.h"
+
+enum { WATCHED_MAX = 4 };
+
+/* A process is the driver of one resource, so these are the state of the process. */
+static struct driver_message answer;
+static struct pollfd watched[1 + WATCHED_MAX]; /* The first is the link to the monitor. */
+static unsigned watched_count = 1;
+static uint64_t wake_ms; /* 0: none. */
+static bool serving;     /* False in clean_up(), where no monitor listens. */
+
+/* ------------------------------------------------------------ to the monitor */
+
+static void tell(enum driver_news news, uint32_t value, uint32_t code, const char *text)
+{
+    struct driver_message m = {.news = news, .number = answer.number, .value = value, .code = code};
+
+    snprintf(m.text, sizeof m.text, "%s", text);
+    while (serving && send(GUARDIAN_DRIVER_LINK, &m, sizeof m, MSG_NOSIGNAL) < 0 && errno == EINTR)
+        continue;
+}
+
+enum driver_outcome driver_say(enum driver_outcome outcome, uint32_t code, const char *format, ...)
+{
+    va_list arguments;
+
+    va_start(arguments, format);
+    vsnprintf(answer.text, sizeof answer.text, format, arguments);
+    va_end(arguments);
+    answer.code = code;
+    return outcome;
+}
+
+void driver_progress(uint32_t wait_ms, const char *format, ...)
+{
+    char text[DRIVER_TEXT_BYTES];
+    va_list arguments;
+
+    va_start(arguments, format);
+    vsnprintf(text, sizeof text, format, arguments);
+    va_end(arguments);
+    tell(DRIVER_PROGRESS, wait_ms, 0, text);
+}
+
+void driver_tell_pid(pid_t pid)
+{
+    tell(DRIVER_PID, (uint32_t)pid, 0, "");
+}
+
+void driver_tell_embedded(bool failed, const char *text)
+{
+    tell(DRIVER_EMBEDDED, failed, 0, text);
+}
+
+void driver_tell_locked(bool locked)
+{
+    tell(DRIVER_LOCKED, locked, 0, "");
+}
+
+void driver_log(const char *format, ...)
+{
+    char text[1024], when[32];
+    struct timespec now;
+    struct tm parts;
+    va_list arguments;
+
+    va_start(arguments, format);
+    vsnprintf(text, sizeof text, format, arguments);
+    va_end(arguments);
+    clock_gettime(CLOCK_REALTIME, &now);
+    strftime(when, sizeof when, "%FT%T", gmtime_r(&now.tv_sec, &parts));
+    dprintf(2, "%s.%03ldZ holdfast: %s\n", when, now.tv_nsec / 1000000, text);
+}
+
+/* Send the outcome before it is logged: the log's disk may hang. */
+static void finish(struct driver *d, enum driver_news news, enum driver_outcome outcome)
+{
+    tell(news, outcome, answer.code, answer.text);
+    if (outcome != DRIVER_DONE)
+        driver_log("%s", answer.text);
+    arena_release(&d->call);
+}
+
+/* -------------------------------------------------------------------- waking */
+
+void driver_watch(int fd)
+{
+    driver_unwatch(fd);
+    assert(watched_count <= WATCHED_MAX);
+    watched[watched_count++] = (struct pollfd){.fd = fd, .events = POLLIN};
+}
+
+void driver_unwatch(int fd)
+{
+    for (unsigned i = 1; i < watched_count; i++)
+        if (watched[i].fd == fd)
+            watched[i] = watched[--watched_count];
+}
+
+void driver_wake_in(uint32_t ms)
+{
+    wake_ms = clock_boot_ms() + ms;
+}
+
+static int ms_until_wake(void)
+{
+    uint64_t now_ms = clock_boot_ms();
+
+    if (wake_ms == 0)
+        return -1;
+    if (wake_ms <= now_ms)
+        return 0;
+    return wake_ms - now_ms < INT32_MAX ? (int)(wake_ms - now_ms) : INT32_MAX;
+}
+
+/* -------------------------------------------------------------------- orders */
+
+const char *driver_text(struct driver *d, const char *name)
+{
+    return type_get_text(d->type, d->properties, name, &d->call);
+}
+
+uint32_t driver_number(const struct driver *d, const char *name)
+{
+    return type_get_dword(d->type, d->properties, name);
+}
+
+const char **driver_strings(struct driver *d, const char *name)
+{
+    return type_get_strings(d->type, d->properties, name, &d->call);
+}
+
+static const char *text_in(const struct value *order, const char *key)
+{
+    const char *text = NULL;
+
+    value_get_str(order, key, SIZE_MAX, &text);
+    return text;
+}
+
+/* Read the order at `offset` into `d`. The first order says what the resource is. */
+static bool read_order(struct driver *d, uint64_t offset)
+{
+    struct bytes encoded = BYTES_INIT;
+    const struct value *order;
+    bool read = holds_read_order(d->holds, offset, &encoded) &&
+                msgpack_read(encoded.data, encoded.len, &d->arena, &order) == 0;
+
+    bytes_release(&encoded);
+    if (!read)
+        return false;
+    d->newest = value_get(order, "properties");
+    d->instruction = value_get(order, "instruction");
+    d->destination = text_in(order, "destination");
+    d->destination_host = text_in(order, "destination_host");
+    if (offset != HOLDS_FIRST_ORDER)
+        return true;
+    d->properties = d->newest;
+    d->type_name = text_in(order, "type");
+    d->node = text_in(order, "node");
+    d->group = text_in(order, "group");
+    d->resource = text_in(order, "resource");
+    d->dir = text_in(order, "dir");
+    d->id = value_number(order, "id");
+    d->token = value_number(order, "token");
+    d->budget_ms = (uint32_t)value_number(order, "budget_ms");
+    d->type = d->type_name != NULL ? type_find(d->type_name) : NULL;
+    return d->type != NULL;
+}
+
+/* ------------------------------------------------------------------- serving */
+
+static enum driver_outcome carry_out(struct driver *d, const struct driver_ops *ops,
+                                     const struct driver_call *call)
+{
+    switch (call->verb) {
+    case DRIVER_ONLINE:
+        return ops->online(d);
+    case DRIVER_FIND:
+        return ops->find(d);
+    case DRIVER_OFFLINE:
+        if (!read_order(d, call->order))
+            return driver_fail(ERROR_INVALID_DATA, "its driver cannot read the order to stop");
+        return ops->offline(d);
+    case DRIVER_LOOKS_ALIVE:
+    case DRIVER_IS_ALIVE:
+        return ops->check(d, call->verb == DRIVER_IS_ALIVE);
+    default:
+        return driver_fail(ERROR_INVALID_FUNCTION, "its driver is older than the monitor");
+    }
+}
+
+/* Return whether the resource is online after `call` has ended with `outcome`. */
+static bool leaves_online(const struct driver_call *call, enum driver_outcome outcome)
+{
+    if (call->verb == DRIVER_OFFLINE)
+        return outcome == DRIVER_STAYS_ONLINE;
+    return outcome == DRIVER_DONE || (call->verb == DRIVER_LOOKS_ALIVE && outcome == DRIVER_FAILED);
+}
+
+static int serve(struct driver *d, const struct driver_ops *ops)
+{
+    struct driver_call call;
+    enum driver_outcome outcome;
+    bool online = false;
+
+    /* Calls in the socket were meant for a former driver. */
+    while (recv(GUARDIAN_DRIVER_LINK, &call, sizeof call, MSG_DONTWAIT) > 0)
+        continue;
+    watched[0] = (struct pollfd){.fd = GUARDIAN_DRIVER_LINK, .events = POLLIN};
+    serving = true;
+    tell(DRIVER_READY, 0, 0, "");
+    for (;;) {
+        bool wakes = online && ops->wake != NULL;
+
+        if (poll(watched, wakes ? watched_count : 1, wakes ? ms_until_wake() : -1) < 0)
+            continue;
+        answer = (struct driver_message){.number = answer.number};
+        if (watched[0].revents != 0) {
+            if (recv(GUARDIAN_DRIVER_LINK, &call, sizeof call, 0) != sizeof call)
+                return 0; /* The monitor is gone, and the guardian ends everything. */
+            answer.number = call.number;
+            outcome = carry_out(d, ops, &call);
+            online = leaves_online(&call, outcome);
+            finish(d, DRIVER_ANSWER, outcome);
+        } else if (wakes) {
+            if (ms_until_wake() == 0)
+                wake_ms = 0;
+            outcome = ops->wake(d);
+            online = outcome == DRIVER_DONE;
+            if (online)
+                arena_release(&d->call);
+            else
+                finish(d, DRIVER_EVENT, outcome);
+        }
+    }
+}
+
+int driver_main(int argc, char **argv, const struct driver_ops *ops)
+{
+    static struct driver d = {.holds = GUARDIAN_DRIVER_HOLDS};
+    bool serves = argc >= 2 && strcmp(argv[1], "serve") == 0;
+
+    if (!serves && (argc < 2 || strcmp(argv[1], "clean-up") != 0)) {
+        if (ops->command != NULL && argc >= 2)
+            return ops->command(argc, argv);
+        fprintf(stderr, "%s: only holdfast-monitor runs this program\n", argv[0]);
+        return 2;
+    }
+    /* Programs that the driver runs must inherit neither descriptor. */
+    fcntl(GUARDIAN_DRIVER_LINK, F_SETFD, FD_CLOEXEC);
+    fcntl(GUARDIAN_DRIVER_HOLDS, F_SETFD, FD_CLOEXEC);
+    signal(SIGPIPE, SIG_IGN);
+    if (!read_order(&d, HOLDS_FIRST_ORDER)) {
+        fprintf(stderr, "%s: there is no order from holdfast-monitor\n", argv[0]);
+        return 2;
+    }
+    if (serves)
+        return serve(&d, ops);
+    if (ops->clean_up != NULL)
+        ops->clean_up(&d);
+    return 0;
+}

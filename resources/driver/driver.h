@@ -1,0 +1,99 @@
+/* Drivers: programs that look after one resource each, for types that have to wait for somebody
+ * else (libvirt, systemd, an agent, a disk). A driver may block, hang or crash: it holds up nothing
+ * but its own resource. Each folder resources/types/NAME/ makes the program drivers/NAME, whose
+ * main() calls driver_main().
+ *
+ * A driver is plain sequential code. Three rules make that safe:
+ *
+ * 1. Hold first (resources/run/holds.h). The driver is killed when the lease ends, between any two
+ *    instructions. Its guardian then ends what the holds name, and all that the driver has forked.
+ * 2. Any call may be the first of its process, and may find the work of a former process half done.
+ *    A driver that crashes or stays silent for too long is replaced, and the call is repeated. So
+ *    is one that is busy when the resource is to go offline. What it looks after goes on meanwhile.
+ * 3. Announce a wait of more than DRIVER_PATIENCE_MS with driver_progress().
+ *
+ * A driver runs as the monitor's user and sees all processes of the machine. Its output goes to the
+ * resource's log. One thread, unless the driver makes more for itself. */
+#ifndef HOLDFAST_RESOURCES_DRIVER_H
+#define HOLDFAST_RESOURCES_DRIVER_H
+
+#include "base/value.h"
+#include "resources/run/holds.h"
+#include "resources/types/driven.h"
+#include "resources/types/driver_link.h"
+#include "resources/types/types.h"
+
+struct driver {
+    const struct type *type;
+    const char *type_name; /* As the resource has it, such as "ocf:heartbeat:IPaddr2". */
+    const char *node, *group, *resource;
+    const char *dir; /* The monitor's folder. */
+    uint64_t id;
+    uint64_t token;                 /* Fencing token of the group. */
+    uint32_t budget_ms;             /* TerminateBudget. */
+    const struct value *properties; /* Those that it came online with. */
+    const struct value *newest;     /* Those of now, in offline(); otherwise the same. */
+    /* The instruction for this type in the call's property list, a number or a text; NULL: none. */
+    const struct value *instruction;
+    /* In offline(): the node that the group moves to, and its host; NULL if it does not move. */
+    const char *destination, *destination_host;
+    int holds;          /* The file of holds. */
+    struct arena arena; /* Lives as long as the process. */
+    struct arena call;  /* Emptied after each call. */
+};
+
+/* Each function returns DRIVER_DONE, or what driver_fail() or driver_say() returns. After
+ * DRIVER_FAILED, DRIVER_NOT_HERE, DRIVER_NOWHERE and DRIVER_ENDED the guardian ends everything. */
+struct driver_ops {
+    /* Bring the resource online. If it runs already, take it over or fail: never double it. */
+    enum driver_outcome (*online)(struct driver *d);
+    /* Go on looking after a resource that a former driver has brought online. Starts nothing. */
+    enum driver_outcome (*find)(struct driver *d);
+    /* Stop in good order, and drop the holds. The resource may be in any state. */
+    enum driver_outcome (*offline)(struct driver *d);
+    /* Check the resource. If the cheap check fails, the thorough one follows, and decides. */
+    enum driver_outcome (*check)(struct driver *d, bool thorough);
+    /* Handle a descriptor of driver_watch(), or the time of driver_wake_in(). Comes only while the
+     * resource is online. May be NULL. */
+    enum driver_outcome (*wake)(struct driver *d);
+    /* Tidy up, in a new process, after the guardian has ended everything. With a HOLD_UNDO it is
+     * repeated until it drops that hold. Without one it gets two seconds, and is left out when the
+     * lease has ended. Starts nothing. May be NULL. */
+    void (*clean_up)(struct driver *d);
+    /* Serve a command line other than the monitor's; returns the exit status. May be NULL. */
+    int (*command)(int argc, char **argv);
+};
+
+int driver_main(int argc, char **argv, const struct driver_ops *ops);
+
+/* Set code and text of the answer, and return `outcome`. The text is for operators: cause first,
+ * then the remedy. */
+enum driver_outcome driver_say(enum driver_outcome outcome, uint32_t code, const char *format, ...)
+    __attribute__((format(printf, 3, 4)));
+#define driver_fail(code, ...) driver_say(DRIVER_FAILED, code, __VA_ARGS__)
+
+/* Say what the call waits for now, and that the next message may take `wait_ms` plus
+ * DRIVER_PATIENCE_MS. This counts as progress for PendingTimeout: call it once for each step, not
+ * in a loop that may never end. */
+void driver_progress(uint32_t wait_ms, const char *format, ...)
+    __attribute__((format(printf, 2, 3)));
+void driver_tell_pid(pid_t pid); /* The process to show to people; 0: none. */
+/* Report that something within the resource has failed, or is well again. */
+void driver_tell_embedded(bool failed, const char *text);
+void driver_tell_locked(bool locked);
+/* Write a line, with the time, to the resource's log. */
+void driver_log(const char *format, ...) __attribute__((format(printf, 1, 2)));
+
+/* Have wake() called while `fd` is readable; up to four descriptors. */
+void driver_watch(int fd);
+void driver_unwatch(int fd);
+/* Have wake() called once, in `ms`. Replaces an earlier time. */
+void driver_wake_in(uint32_t ms);
+
+/* Read a property that the resource came online with; see type_get_text(). The text lives as long
+ * as the call. */
+const char *driver_text(struct driver *d, const char *name);
+uint32_t driver_number(const struct driver *d, const char *name);
+const char **driver_strings(struct driver *d, const char *name);
+
+#endif

@@ -1,0 +1,137 @@
+#include "resources/driver/program.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <poll.h>
+#include <signal.h>
+#include <stdlib.h>
+#include <sys/pidfd.h>
+#include <sys/prctl.h>
+#include <sys/stat.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "base/clock.h"
+#include "resources/run/exec.h"
+
+static _Noreturn void become(const struct program *p, int report, pid_t driver)
+{
+    setpgid(0, 0);
+    signal(SIGPIPE, SIG_DFL);
+    for (const char *const *entry = p->environment; entry != NULL && *entry != NULL; entry++)
+        putenv((char *)(uintptr_t)*entry);
+    if (p->user == NULL || exec_become_user(p->user)) {
+        /* A driver that replaces this one must not find the program still at work. */
+        prctl(PR_SET_PDEATHSIG, SIGKILL);
+        if (getppid() == driver)
+            execvp(p->argv[0], (char *const *)(uintptr_t)p->argv);
+    }
+    int error = errno;
+    _exit(write(report, &error, sizeof error) > 0 ? 127 : 126);
+}
+
+/* Return whether the child has ended by `end_ms`. */
+static bool ends_by(pid_t child, uint64_t end_ms)
+{
+    struct pollfd process = {.fd = pidfd_open(child, 0), .events = POLLIN};
+    bool ended = false;
+    uint64_t now_ms;
+
+    while (!ended && (now_ms = clock_boot_ms()) < end_ms) {
+        /* Without the descriptor, look every 10 ms. */
+        uint64_t step_ms = process.fd < 0 ? 10 : 3600000;
+        siginfo_t info = {0};
+
+        poll(&process, 1, (int)(end_ms - now_ms < step_ms ? end_ms - now_ms : step_ms));
+        waitid(P_PID, (id_t)child, &info, WEXITED | WNOHANG | WNOWAIT);
+        ended = info.si_pid != 0;
+    }
+    if (process.fd >= 0)
+        close(process.fd);
+    return ended;
+}
+
+static off_t log_size(void)
+{
+    struct stat s;
+
+    return fstat(STDERR_FILENO, &s) == 0 && S_ISREG(s.st_mode) ? s.st_size : 0;
+}
+
+/* Read the end of what was added to the log since it had the size `from`. */
+static void read_tail(off_t from, char tail[PROGRAM_TAIL_BYTES])
+{
+    off_t to = log_size();
+    int fd = to != from ? open("/proc/self/fd/2", O_RDONLY | O_CLOEXEC) : -1;
+
+    if (fd < 0)
+        return;
+    if (to < from) /* The log was rotated. */
+        from = 0;
+    if (to - from >= PROGRAM_TAIL_BYTES)
+        from = to - (PROGRAM_TAIL_BYTES - 1);
+    if (pread(fd, tail, (size_t)(to - from), from) < 0)
+        tail[0] = '\0';
+    close(fd);
+}
+
+void program_run(const struct program *p, struct program_result *ret)
+{
+    uint64_t end_ms = clock_boot_ms() + p->limit_ms;
+    off_t log_from = log_size();
+    pid_t driver = getpid(), child;
+    int report[2], status = 0;
+
+    *ret = (struct program_result){.status = -1};
+    if (pipe2(report, O_CLOEXEC | O_NONBLOCK) != 0) {
+        ret->error = errno;
+        return;
+    }
+    child = fork();
+    if (child == 0)
+        become(p, report[1], driver);
+    ret->error = child < 0 ? errno : 0;
+    close(report[1]);
+    if (child > 0) {
+        ret->timed_out = !ends_by(child, end_ms);
+        if (ret->timed_out) {
+            kill(-child, SIGKILL);
+            kill(child, SIGKILL); /* The child may not have made its group yet. */
+        }
+        while (waitpid(child, &status, 0) < 0 && errno == EINTR)
+            continue;
+        if (read(report[0], &ret->error, sizeof ret->error) <= 0 && WIFEXITED(status))
+            ret->status = WEXITSTATUS(status);
+        ret->signal = WIFSIGNALED(status) ? WTERMSIG(status) : 0;
+        read_tail(log_from, ret->tail);
+    }
+    close(report[0]);
+}
+
+const char *program_last_line(const struct program_result *r, const char *prefix, struct arena *a)
+{
+    size_t prefix_len = strlen(prefix), found_len = 0;
+    const char *found = "";
+
+    for (const char *line = r->tail; *line != '\0'; line += strspn(line, "\r\n")) {
+        size_t len = strcspn(line, "\r\n");
+
+        if (len > prefix_len && strncmp(line, prefix, prefix_len) == 0) {
+            found = line + prefix_len;
+            found_len = len - prefix_len;
+        }
+        line += len;
+    }
+    return arena_strndup(a, found, found_len);
+}
+
+const char *program_describe(const struct program_result *r, struct arena *a)
+{
+    if (r->error != 0)
+        return arena_printf(a, "cannot be run: %s", strerror(r->error));
+    if (r->timed_out)
+        return "did not end in time";
+    if (r->signal != 0)
+        return arena_printf(a, "was killed by signal %d", r->signal);
+    return arena_printf(a, "exited with status %d", r->status);
+}

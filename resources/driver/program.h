@@ -1,0 +1,40 @@
+/* Runs another program for a driver (an agent, a script, fsck) and waits for it, within a time
+ * limit. What the program leaves running, such as a daemon, stays below the resource's guardian,
+ * and ends with the resource. Blocks. */
+#ifndef HOLDFAST_RESOURCES_DRIVER_PROGRAM_H
+#define HOLDFAST_RESOURCES_DRIVER_PROGRAM_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "base/value.h"
+
+enum { PROGRAM_TAIL_BYTES = 4096 };
+
+struct program {
+    const char *const *argv;        /* argv[0] is looked for in PATH; NULL after the last. */
+    const char *const *environment; /* Added to the driver's own; NULL: nothing. */
+    const char *user;               /* NULL: the driver's own. */
+    uint32_t limit_ms;              /* Then its process group is killed. */
+};
+
+struct program_result {
+    int error;      /* Not 0: the errno with which it could not be started. */
+    bool timed_out; /* It was killed at its limit. */
+    int status;     /* Its exit status; -1 if it has none. */
+    int signal;     /* The signal that ended it, or 0. */
+    /* The end of what was added to the resource's log while it ran. */
+    char tail[PROGRAM_TAIL_BYTES];
+};
+
+/* The program's output goes straight to the driver's standard error, the resource's log: a daemon
+ * that inherits it must be able to write on when the driver is replaced. */
+void program_run(const struct program *p, struct program_result *ret);
+/* Get the last line of the tail that begins with `prefix`, without the prefix. "" as the prefix
+ * finds the last line that is not empty. Returns "" if there is none. */
+const char *program_last_line(const struct program_result *r, const char *prefix, struct arena *a);
+/* Describe the end: "exited with status 3", "was killed by signal 9", "did not end in time",
+ * "cannot be run: No such file or directory". */
+const char *program_describe(const struct program_result *r, struct arena *a);
+
+#endif

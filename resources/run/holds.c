@@ -1,0 +1,290 @@
+#include "resources/run/holds.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "base/digest.h"
+#include "base/memory.h"
+#include "base/reset_mark.h"
+#include "resources/run/hold_process.h"
+
+/* A hold lies within one page, so a process that is killed writes all of it or nothing. */
+_Static_assert(sizeof(struct hold) == 1024, "other versions read the table");
+
+enum { ORDER_BYTES_MAX = 16 << 20 };
+
+/* --------------------------------------------------------------------- files */
+
+static char *folder_name(void)
+{
+    return geteuid() == 0 ? xstrdup("/run/holdfast-holds")
+                          : xasprintf("/dev/shm/holdfast-holds-%u", (unsigned)geteuid());
+}
+
+/* Whoever can write to the folder can have any process of this user killed. */
+static bool is_own_folder(const char *folder)
+{
+    struct stat s;
+
+    if (lstat(folder, &s) != 0)
+        return false;
+    errno = EPERM;
+    return S_ISDIR(s.st_mode) && s.st_uid == geteuid() && (s.st_mode & 022) == 0;
+}
+
+char *holds_folder(void)
+{
+    char *folder = folder_name();
+
+    if ((mkdir(folder, 0700) == 0 || errno == EEXIST) && is_own_folder(folder))
+        return folder;
+    free(folder);
+    return NULL;
+}
+
+/* Get how the names of a monitor's files begin. The boot is a part of it, since /run of a
+ * container outlives a reboot. */
+static char *name_prefix(const char *dir)
+{
+    char boot[BOOT_ID_BYTES], *both;
+    uint64_t digest;
+
+    boot_id(boot);
+    both = xasprintf("%s %s", boot, dir);
+    digest = digest_bytes(both, strlen(both));
+    free(both);
+    return xasprintf("%016" PRIx64 "-", digest);
+}
+
+char *holds_path(const char *dir, uint64_t id)
+{
+    char *folder = holds_folder(), *prefix, *path;
+
+    if (folder == NULL)
+        return NULL;
+    prefix = name_prefix(dir);
+    path = xasprintf("%s/%s%" PRIu64 ".holds", folder, prefix, id);
+    free(prefix);
+    free(folder);
+    return path;
+}
+
+int holds_create(const char *path)
+{
+    int fd = open(path, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+    /* Allocate the table now, so that dropping a hold cannot fail for lack of room. */
+    int error = fd < 0 ? errno : posix_fallocate(fd, 0, HOLDS_FIRST_ORDER);
+
+    if (error == 0)
+        return fd;
+    if (fd >= 0) {
+        close(fd);
+        unlink(path);
+    }
+    errno = error;
+    return -1;
+}
+
+char **holds_left(const char *dir)
+{
+    char *folder = folder_name(), *prefix = name_prefix(dir);
+    DIR *list = is_own_folder(folder) ? opendir(folder) : NULL;
+    struct bytes paths = BYTES_INIT;
+    const struct dirent *entry;
+    char *path;
+
+    while (list != NULL && (entry = readdir(list)) != NULL) {
+        const char *ending = strrchr(entry->d_name, '.');
+
+        if (strncmp(entry->d_name, prefix, strlen(prefix)) != 0 || ending == NULL ||
+            strcmp(ending, ".holds") != 0)
+            continue;
+        path = xasprintf("%s/%s", folder, entry->d_name);
+        bytes_append(&paths, &path, sizeof path);
+    }
+    path = NULL;
+    bytes_append(&paths, &path, sizeof path);
+    if (list != NULL)
+        closedir(list);
+    free(prefix);
+    free(folder);
+    return (char **)(void *)paths.data;
+}
+
+/* --------------------------------------------------------------------- table */
+
+static void table_read(int fd, struct hold table[HOLDS_MAX])
+{
+    if (pread(fd, table, HOLDS_FIRST_ORDER, 0) != HOLDS_FIRST_ORDER)
+        memset(table, 0, HOLDS_FIRST_ORDER); /* The file was never completed. */
+    for (unsigned i = 0; i < HOLDS_MAX; i++)
+        table[i].path[HOLD_PATH_BYTES - 1] = '\0';
+}
+
+static bool slot_write(int fd, unsigned slot, const struct hold *hold)
+{
+    return pwrite(fd, hold, sizeof *hold, (off_t)(slot * sizeof *hold)) == sizeof *hold;
+}
+
+static void slot_clear(int fd, unsigned slot)
+{
+    static const struct hold none;
+
+    slot_write(fd, slot, &none);
+}
+
+static bool hold_equal(const struct hold *a, const struct hold *b)
+{
+    return a->kind == b->kind && memcmp(a->reserved, b->reserved, sizeof a->reserved) == 0 &&
+           strcmp(a->path, b->path) == 0;
+}
+
+bool holds_take(int fd, const struct hold *hold)
+{
+    struct hold table[HOLDS_MAX];
+
+    table_read(fd, table);
+    for (unsigned i = 0; i < HOLDS_MAX; i++)
+        if (hold_equal(&table[i], hold))
+            return true;
+    for (unsigned i = 0; i < HOLDS_MAX; i++)
+        if (table[i].kind == HOLD_NONE)
+            return slot_write(fd, i, hold);
+    errno = ENOSPC;
+    return false;
+}
+
+void holds_drop(int fd, enum hold_kind kind)
+{
+    struct hold table[HOLDS_MAX];
+
+    table_read(fd, table);
+    for (unsigned i = 0; i < HOLDS_MAX; i++)
+        if (table[i].kind == kind)
+            slot_clear(fd, i);
+}
+
+bool holds_find(int fd, enum hold_kind kind, struct hold *ret)
+{
+    struct hold table[HOLDS_MAX];
+
+    table_read(fd, table);
+    for (unsigned i = 0; i < HOLDS_MAX; i++) {
+        if (table[i].kind != kind)
+            continue;
+        if (ret != NULL)
+            *ret = table[i];
+        return true;
+    }
+    return false;
+}
+
+static bool find_any(int fd, struct hold *ret)
+{
+    for (unsigned kind = HOLD_NONE + 1; kind < HOLD_KIND_COUNT; kind++)
+        if (holds_find(fd, (enum hold_kind)kind, ret))
+            return true;
+    return false;
+}
+
+bool holds_are_empty(int fd)
+{
+    return !find_any(fd, NULL);
+}
+
+/* -------------------------------------------------------------------- ending */
+
+/* Try once to end the thing; return whether it is gone. */
+static bool hold_end(const struct hold *hold)
+{
+    switch (hold->kind) {
+    case HOLD_PERMIT:
+        return unlink(hold->path) == 0 || errno == ENOENT || errno == ENOTDIR;
+    case HOLD_PROCESS:
+        return hold_process_end(hold);
+    case HOLD_CGROUP:
+        return hold_cgroup_end(hold);
+    default:
+        return false;
+    }
+}
+
+/* End the things of all kinds before `until`. */
+static bool end_kinds(int fd, enum hold_kind until, bool drop)
+{
+    struct hold table[HOLDS_MAX];
+    bool all = true;
+
+    table_read(fd, table);
+    for (unsigned kind = HOLD_NONE + 1; kind < until; kind++) {
+        for (unsigned i = 0; i < HOLDS_MAX; i++) {
+            if (table[i].kind != kind)
+                continue;
+            if (!hold_end(&table[i]))
+                all = false;
+            else if (drop)
+                slot_clear(fd, i);
+        }
+    }
+    return all;
+}
+
+bool holds_end(int fd, bool drop)
+{
+    return end_kinds(fd, HOLD_UNDO, drop);
+}
+
+void holds_end_quickly(int fd)
+{
+    end_kinds(fd, HOLD_MOUNT, false);
+}
+
+void holds_describe(int fd, char *text, size_t size)
+{
+    static const char *const names[HOLD_KIND_COUNT] = {
+        [HOLD_PERMIT] = "the file ",
+        [HOLD_CGROUP] = "the processes of cgroup ",
+        [HOLD_ADDRESS] = "its address",
+        [HOLD_MOUNT] = "the file system at ",
+        [HOLD_UNDO] = "what its stop has to undo",
+    };
+    struct hold hold;
+
+    if (!find_any(fd, &hold))
+        text[0] = '\0';
+    else if (hold.kind == HOLD_PROCESS)
+        snprintf(text, size, "process %d", (int)hold.process.pid);
+    else
+        snprintf(text, size, "%s%s", names[hold.kind], hold.path);
+}
+
+/* -------------------------------------------------------------------- orders */
+
+uint64_t holds_append_order(int fd, const struct bytes *order)
+{
+    off_t offset = lseek(fd, 0, SEEK_END);
+    uint64_t len = order->len;
+
+    errno = ENOSPC; /* A short write sets no errno. */
+    if (offset < HOLDS_FIRST_ORDER || pwrite(fd, &len, sizeof len, offset) != sizeof len ||
+        pwrite(fd, order->data, len, offset + (off_t)sizeof len) != (ssize_t)len)
+        return 0;
+    return (uint64_t)offset;
+}
+
+bool holds_read_order(int fd, uint64_t offset, struct bytes *ret)
+{
+    uint64_t len;
+
+    if (pread(fd, &len, sizeof len, (off_t)offset) != sizeof len || len > ORDER_BYTES_MAX ||
+        pread(fd, bytes_reserve(ret, len), len, (off_t)(offset + sizeof len)) != (ssize_t)len)
+        return false;
+    ret->len += len;
+    return true;
+}

@@ -1,0 +1,138 @@
+/* The driver of "Generic Script": each call of the monitor is one run of the user's program. What
+ * the program has done to the machine only the program can undo, so a HOLD_UNDO stands from before
+ * its first run until it says that nothing is left. */
+#include <errno.h>
+#include <inttypes.h>
+#include <sysexits.h>
+#include <unistd.h>
+
+#include "base/error.h"
+#include "resources/driver/driver.h"
+#include "resources/driver/program.h"
+
+static const char *const *environment(struct driver *d)
+{
+    const char **own = driver_strings(d, "Environment"), **all;
+    size_t count = 0;
+
+    while (own[count] != NULL)
+        count++;
+    all = arena_alloc(&d->call, (count + 3) * sizeof *all);
+    memcpy(all, own, count * sizeof *all);
+    if (d->instruction != NULL && d->instruction->type == VALUE_UINT)
+        all[count++] =
+            arena_printf(&d->call, "HOLDFAST_INSTRUCTION=%" PRIu64, d->instruction->uint);
+    else if (d->instruction != NULL)
+        all[count++] = arena_printf(&d->call, "HOLDFAST_INSTRUCTION=%s", d->instruction->str);
+    if (d->destination != NULL)
+        all[count] = arena_printf(&d->call, "HOLDFAST_DESTINATION=%s", d->destination);
+    return all;
+}
+
+/* Run the script with `verb`, for as long as the property `timeout` allows. Returns whether it has
+ * succeeded. */
+static bool run(struct driver *d, const char *verb, const char *timeout, struct program_result *ret)
+{
+    const char *user = driver_text(d, "User");
+    const struct program script = {
+        .argv = (const char *const[]){driver_text(d, "ScriptFilepath"), verb, NULL},
+        .environment = environment(d),
+        .user = user[0] != '\0' ? user : NULL,
+        .limit_ms = type_get_dword(d->type, d->newest, timeout),
+    };
+
+    driver_progress(script.limit_ms, "the script's %s", verb);
+    program_run(&script, ret);
+    return ret->status == 0;
+}
+
+static enum driver_outcome say(struct driver *d, enum driver_outcome outcome, const char *verb,
+                               const struct program_result *r)
+{
+    const char *line = program_last_line(r, "", &d->call);
+
+    return driver_say(outcome, r->timed_out ? ERROR_RESOURCE_CALL_TIMED_OUT : ERROR_RESOURCE_FAILED,
+                      "the script's %s %s%s%s", verb, program_describe(r, &d->call),
+                      line[0] != '\0' ? ": " : "", line);
+}
+
+static enum driver_outcome script_online(struct driver *d)
+{
+    struct hold undo = {.kind = HOLD_UNDO};
+    struct program_result r;
+    bool runs = run(d, "is-alive", "CheckTimeout", &r);
+
+    if (r.error != 0)
+        return driver_say(DRIVER_NOT_HERE, error_from_errno(r.error), "%s %s%s",
+                          driver_text(d, "ScriptFilepath"), program_describe(&r, &d->call),
+                          driver_text(d, "User")[0] != '\0' ? "; or its User is unknown here" : "");
+    if (r.status < 0) /* It may run already, and must not be started twice. */
+        return say(d, DRIVER_FAILED, "is-alive", &r);
+    /* The clean-up may have to run two verbs. */
+    uint64_t limit_ms =
+        (uint64_t)driver_number(d, "StopTimeout") + driver_number(d, "CheckTimeout");
+    undo.undo.limit_ms = limit_ms < UINT32_MAX ? (uint32_t)limit_ms : UINT32_MAX;
+    if (!holds_take(d->holds, &undo))
+        return driver_fail(error_from_errno(errno), "cannot note its hold: %s", strerror(errno));
+    if (runs)
+        return driver_say(DRIVER_DONE, 0, "taken over: is-alive succeeded before online was run");
+    return run(d, "online", "StartTimeout", &r) ? DRIVER_DONE : say(d, DRIVER_FAILED, "online", &r);
+}
+
+static enum driver_outcome script_check(struct driver *d, bool thorough)
+{
+    const char *verb = thorough ? "is-alive" : "looks-alive";
+    struct program_result r;
+
+    return run(d, verb, "CheckTimeout", &r) ? DRIVER_DONE : say(d, DRIVER_FAILED, verb, &r);
+}
+
+static enum driver_outcome script_find(struct driver *d)
+{
+    (void)d; /* Only the script knows anything, and the next check asks it. */
+    return DRIVER_DONE;
+}
+
+static enum driver_outcome script_offline(struct driver *d)
+{
+    struct program_result r;
+
+    if (!holds_find(d->holds, HOLD_UNDO, NULL))
+        return DRIVER_DONE; /* Nothing was started. */
+    if (!run(d, "offline", "StopTimeout", &r))
+        return say(d, r.status == EX_TEMPFAIL ? DRIVER_STAYS_ONLINE : DRIVER_FAILED, "offline", &r);
+    if (run(d, "is-alive", "CheckTimeout", &r))
+        return driver_fail(ERROR_RESOURCE_FAILED,
+                           "the script's offline succeeded, but so does its is-alive afterwards");
+    if (r.status > 0)
+        holds_drop(d->holds, HOLD_UNDO);
+    return DRIVER_DONE;
+}
+
+/* A terminate that succeeds is believed. One that fails may just have found nothing to end. */
+static void script_clean_up(struct driver *d)
+{
+    struct program_result r;
+
+    if (!holds_find(d->holds, HOLD_UNDO, NULL))
+        return;
+    if (!run(d, "terminate", "StopTimeout", &r)) {
+        driver_log("the script's terminate %s", program_describe(&r, &d->call));
+        if (run(d, "is-alive", "CheckTimeout", &r) || r.status < 0)
+            return;
+    }
+    holds_drop(d->holds, HOLD_UNDO);
+}
+
+int main(int argc, char **argv)
+{
+    static const struct driver_ops ops = {
+        .online = script_online,
+        .find = script_find,
+        .offline = script_offline,
+        .check = script_check,
+        .clean_up = script_clean_up,
+    };
+
+    return driver_main(argc, argv, &ops);
+}

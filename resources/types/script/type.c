@@ -1,0 +1,34 @@
+/* Describes the type "Generic Script". */
+#include "resources/types/describe.h"
+
+static const struct type_property properties[] = {
+    TEXT("ScriptFilepath", "",
+         "program that is called with online, offline, terminate, looks-alive or is-alive",
+         .required = true),
+    TEXTS("Environment", "more environment, each NAME=VALUE", .assignments = true),
+    TEXT("User", "", "account to run as; empty: the monitor's own"),
+    NUMBER("StartTimeout", 60000, UINT32_MAX, "time for online", MS, .min = 1),
+    NUMBER("CheckTimeout", 10000, UINT32_MAX, "time for looks-alive and for is-alive", MS,
+           .min = 1),
+    NUMBER("StopTimeout", 10000, UINT32_MAX, "time for offline and for terminate", MS, .min = 1),
+};
+
+static uint32_t ending_ms_for(const struct type *t, const struct value *set)
+{
+    return type_get_dword(t, set, "StopTimeout");
+}
+
+const struct type script_type = {
+    .name = "Generic Script",
+    .alias = "script",
+    .description = "calls a program of yours to start, check and stop something",
+    .looks_alive_ms = 5000,
+    .is_alive_ms = 60000,
+    .properties = properties,
+    .property_count = COUNT(properties),
+    .instruction_max = UINT32_MAX,
+    .instruction_is_text = true,
+    .driver = "script",
+    .ending_ms = 10000,
+    .ending_ms_for = ending_ms_for,
+};

@@ -1,0 +1,4 @@
+/* The built-in types, by the names of their folders, in the order in which they are shown. */
+TYPE(dummy)
+TYPE(process)
+TYPE(script)

@@ -1,0 +1,116 @@
+"""Generic Script, and with it what all types with a driver have in common."""
+import itertools
+
+import pytest
+from hosts import cluster, wait_for
+
+# A file stands for what the script has in the machine, a sleep for its daemon.
+SCRIPT = """#!/bin/sh
+cd /tmp; me=$HOLDFAST_RESOURCE
+echo $1 $HOLDFAST_INSTRUCTION >>$me.calls
+test -e $me.$1 && . ./$me.$1
+case $1 in
+online) touch $me.up; sleep 9$NUMBER & ;;
+offline | terminate) rm -f $me.up ;;
+*) test -e $me.up ;;
+esac
+"""
+numbers = itertools.count(1000)
+
+
+class Service:
+    def __init__(self, node):
+        self.node = node
+        self.number = next(numbers)
+        self.name = f"s{self.number}"
+        node.holdfast("group", "create", f"g{self.name}")
+        node.holdfast("resource", "create", f"g{self.name}/{self.name}", "--type", "script",
+                      "ScriptFilepath=/tmp/script", f"Environment=NUMBER={self.number}",
+                      "RestartAction=0")
+
+    def file(self, ending):
+        return self.node.path(f"/tmp/{self.name}.{ending}")
+
+    def calls(self):
+        return [c for c in self.file("calls").read_text().splitlines() if "alive" not in c]
+
+    def daemons(self):
+        return self.node.pids(f"^sleep 9{self.number}$")
+
+    def drivers(self):
+        return self.node.pids(f"drivers/script serve {self.name}$")
+
+    def online(self):
+        self.node.holdfast("resource", "online", self.name, "--wait")
+
+    def wait(self, state):
+        return self.node.wait("resource", self.name, state)
+
+
+@pytest.fixture(scope="module")
+def node():
+    with cluster(1) as (n1,):
+        n1.write("/tmp/script", SCRIPT, 0o755)
+        yield n1
+
+
+@pytest.fixture
+def service(node):
+    return Service(node)
+
+
+def test_it_starts_and_stops_with_its_instruction(node, service):
+    service.online()
+    assert service.daemons()
+    node.holdfast("group", "offline", f"g{service.name}", "--set", "script=7", "--wait")
+    assert service.calls() == ["online", "offline 7"]
+    assert not service.daemons() and not service.drivers()
+
+
+def test_what_runs_already_is_taken_over(service):
+    service.file("up").touch()
+    service.online()
+    assert service.calls() == []
+
+
+def test_a_driver_that_crashes_is_replaced_and_the_service_goes_on(node, service):
+    service.online()
+    daemons, drivers = service.daemons(), service.drivers()
+    node.sh(f"kill -SEGV {drivers[0]}")
+    wait_for(lambda: service.drivers() not in ([], drivers), "there is another driver")
+    assert service.daemons() == daemons
+    node.holdfast("resource", "offline", service.name, "--wait")
+    assert service.calls() == ["online", "offline"]
+
+
+def test_a_start_that_hangs_can_be_terminated(node, service):
+    service.file("online").write_text("touch $me.up; sleep 1000")
+    node.holdfast("resource", "online", service.name)
+    wait_for(service.file("up").exists, "it has begun")
+    node.holdfast("resource", "fail", service.name)
+    service.wait("Failed")
+    assert service.calls() == ["online", "terminate"]
+
+
+def test_it_is_not_failed_before_its_terminate_has_worked(node, service):
+    service.online()
+    service.file("terminate").write_text("exit 1")
+    node.holdfast("resource", "fail", service.name)
+    wait_for(lambda: service.calls().count("terminate") >= 3, "it is tried again")
+    assert node.ask("resource", "show", service.name)["state"] != "Failed"
+    service.file("terminate").unlink()
+    service.wait("Failed")
+    assert not service.file("up").exists()
+
+
+@pytest.mark.parametrize("victims", ["^hf-guardian: NAME$", "holdfast-monitor",
+                                     "holdfast-monitor|hf-guardian|drivers/script"])
+def test_what_it_has_left_is_undone_whoever_is_killed(node, service, victims):
+    node.holdfast("resource", "set", service.name, "TerminateBudget=0")
+    service.online()
+    daemons = service.daemons()
+    pids = " ".join(str(pid) for pid in node.pids(victims.replace("NAME", service.name)))
+    node.sh(f"kill -STOP {pids}; kill -KILL {pids}")
+    wait_for(lambda: "terminate" in service.calls(), "it is terminated")
+    assert not set(daemons) & set(service.daemons())
+    node.wait("node", "n1", "Up")
