@@ -3,8 +3,8 @@
 #include <string.h>
 
 #include "resources/types/driven.h"
-#include "resources/types/dummy.h"
-#include "resources/types/process.h"
+#include "resources/types/dummy/handler.h"
+#include "resources/types/process/handler.h"
 
 static const struct handler_ops *const handlers[] = {&dummy_handler, &process_handler};
 

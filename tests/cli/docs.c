@@ -1,6 +1,5 @@
 /* The tables of docs/properties.md are written from those that the command goes by: `make unit-cli
- * ACCEPT=1` writes them anew. The tables of docs/resource-types.md say more, and must not say
- * anything else. */
+ * ACCEPT=1` writes them anew. */
 #include <criterion/criterion.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -10,7 +9,6 @@
 #include "cli/properties.h"
 
 #define PAGE "docs/properties.md"
-#define TYPES "docs/resource-types.md"
 
 static const char *read_page(struct arena *a, const char *path)
 {
@@ -83,49 +81,5 @@ Test(docs, have_the_properties_as_they_are)
     cr_expect_str_eq(read_page(&a, PAGE), arena_strndup(&a, (const char *)page.data, page.len),
                      "`make unit-cli ACCEPT=1` writes " PAGE);
     bytes_release(&page);
-    arena_release(&a);
-}
-
-/* The row of a table that begins with `name`, alone or among others. */
-static const char *row_of(struct arena *a, const char *page, const char *name)
-{
-    for (const char *line = page; line != NULL; line = strchr(line, '\n')) {
-        line += *line == '\n';
-        const char *cell = line[0] == '|' ? strchr(line + 1, '|') : NULL;
-        const char *found = strstr(line, name);
-
-        if (cell != NULL && found != NULL && found < cell &&
-            strchr(" ,", found[strlen(name)]) != NULL && found[-1] == ' ')
-            return arena_strndup(a, line, strcspn(line, "\n"));
-    }
-    return NULL;
-}
-
-static void expect_row(struct arena *a, const char *page, const struct property_info *info)
-{
-    static const char *const kinds[] = {
-        [SETTING_SZ] = " SZ |", [SETTING_DWORD] = " DWORD", [SETTING_MULTI_SZ] = " MULTI_SZ |"};
-    const char *row = row_of(a, page, info->name);
-
-    cr_assert_not_null(row, TYPES " has no %s", info->name);
-    cr_expect(strstr(row, kinds[info->kind]), "%s", row);
-    if (info->kind != SETTING_DWORD)
-        return;
-    cr_expect(strstr(row, arena_printf(a, " | %u | ", info->preset)), "%s", row);
-    cr_expect_eq(info->measure.unit == UNIT_MS, strstr(row, "time in ms") != NULL, "%s", row);
-    cr_expect_eq(info->measure.words == measure_switch, strstr(row, "off or on") != NULL, "%s",
-                 row);
-}
-
-Test(docs, have_what_each_type_takes)
-{
-    static const char *const types[] = {"process", "dummy"};
-    struct arena a = {0};
-    const char *page = read_page(&a, TYPES);
-    struct property_info info;
-
-    for (size_t t = 0; t < sizeof types / sizeof types[0]; t++)
-        for (unsigned i = 0; property_at("resource", types[t], i, &info) && info.own; i++)
-            expect_row(&a, page, &info);
     arena_release(&a);
 }

@@ -108,7 +108,7 @@ def test_a_node_that_is_cut_off_has_no_address(machines: list[Machine]) -> None:
 
 def test_a_command_that_prepares_the_end(machines: list[Machine]) -> None:
     was = owner(machines, "web")
-    was.run("sh", "-ec", example("resource-types.md", "StopCommand=touch"))
+    was.run("sh", "-ec", example("types/process.md", "StopCommand=touch"))
     was.run("holdfast", "group", "offline", "web", "--wait")
     was.run("holdfast", "group", "online", "web", "--wait")  # It counts from here on.
     was = owner(machines, "web")

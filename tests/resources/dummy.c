@@ -10,7 +10,7 @@
 #include "base/memory.h"
 #include "base/proplist.h"
 #include "base/text.h"
-#include "resources/types/dummy.h"
+#include "resources/types/dummy/handler.h"
 #include "tests/resources/world.h"
 
 enum { RES = 7, OTHER = 8 };

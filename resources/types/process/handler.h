@@ -3,8 +3,8 @@
  *
  * Its offline instruction, a DWORD named "Generic Application" or "process": 0 kills at once; 1, or
  * no instruction, stops in good order. */
-#ifndef HOLDFAST_RESOURCES_PROCESS_H
-#define HOLDFAST_RESOURCES_PROCESS_H
+#ifndef HOLDFAST_RESOURCES_PROCESS_HANDLER_H
+#define HOLDFAST_RESOURCES_PROCESS_HANDLER_H
 
 #include "resources/types/handler.h"
 

@@ -1,4 +1,4 @@
-#include "resources/types/process.h"
+#include "resources/types/process/handler.h"
 
 #include <assert.h>
 #include <errno.h>

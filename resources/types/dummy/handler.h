@@ -1,11 +1,11 @@
 /* The resource type "Dummy": runs nothing, and otherwise behaves as its private properties say
- * (resources/types/types.c lists them). For tests and demonstrations.
+ * (type.c lists them). For tests and demonstrations.
  *
  * Its offline instruction, named "Dummy" (or "dummy", its alias), is a DWORD or an SZ. To show that
  * it was read, the resource quotes it in its last report and appends it to the file RecordFile (if
  * RecordFile is not set, to a file in the monitor's folder). */
-#ifndef HOLDFAST_RESOURCES_DUMMY_H
-#define HOLDFAST_RESOURCES_DUMMY_H
+#ifndef HOLDFAST_RESOURCES_DUMMY_HANDLER_H
+#define HOLDFAST_RESOURCES_DUMMY_HANDLER_H
 
 #include "resources/types/handler.h"
 

@@ -1,4 +1,4 @@
-#include "resources/types/dummy.h"
+#include "resources/types/dummy/handler.h"
 
 #include <assert.h>
 #include <errno.h>
