@@ -114,6 +114,8 @@ int cli_change(struct cli *cli, struct call *call, int status, const struct chan
         return status;
     value_get_u32(answer, "code", &code);
     value_get_uint(answer, "index", &operation);
+    if (value_get(answer, "warning") != NULL)
+        fprintf(cli->io->err, "! %s\n", text_field(&cli->arena, answer, "warning"));
     if (change->warn != NULL && code != 0 && !cli_has(cli, OPTION_JSON))
         change->warn(cli);
     if (cli_has(cli, OPTION_WAIT) && change->want != NULL)

@@ -107,6 +107,7 @@ struct renewal {
 
 enum { LIFE_FACTS_LEVEL = 3 };     /* Older builds cannot read struct life_facts. */
 enum { RENAME_LEVEL = 3 };         /* First level with GROUP_RENAME and RESOURCE_RENAME. */
+enum { TYPES_LEVEL = 3 };          /* First level with types that have a driver. */
 enum { CLUSTER_RENAME_LEVEL = 3 }; /* First level at which CLUSTER_INIT renames a cluster. */
 enum { EPOCH_TOKENS_LEVEL = 3 };   /* First level with the epoch in tokens: group_take_token(). */
 

@@ -2,24 +2,67 @@
 
 #include "base/value.h"
 
+static struct value property_value(const struct property *p, struct arena *a)
+{
+    struct value *items;
+    uint32_t count = 0;
+
+    if (p->type == PROPERTY_DWORD)
+        return (struct value){.type = VALUE_UINT, .uint = p->dword};
+    if (p->text_len == 0)
+        return (struct value){.type = VALUE_NIL};
+    if (p->type == PROPERTY_SZ)
+        return (struct value){.type = VALUE_STR, .str = p->text, .len = (uint32_t)p->text_len};
+    for (size_t at = 0; at < p->text_len; at += strlen(p->text + at) + 1)
+        count++;
+    items = arena_alloc(a, count * sizeof *items);
+    for (size_t at = 0, i = 0; i < count; at += items[i++].len + (size_t)1)
+        items[i] = (struct value){
+            .type = VALUE_STR, .str = p->text + at, .len = (uint32_t)strlen(p->text + at)};
+    return (struct value){.type = VALUE_ARRAY, .items = items, .len = count};
+}
+
+struct value properties_map(const struct property_list *changes, const struct resource *r,
+                            struct arena *a)
+{
+    unsigned changed = changes != NULL ? changes->count : 0;
+    unsigned count = changed + (r != NULL ? r->property_count : 0);
+    struct value_pair *pairs = arena_alloc(a, (count + (size_t)1) * sizeof *pairs);
+
+    for (unsigned i = 0; i < count; i++) {
+        const struct property *p = i < changed ? &changes->items[i] : &r->properties[i - changed];
+
+        pairs[i].key =
+            (struct value){.type = VALUE_STR, .str = p->name, .len = (uint32_t)strlen(p->name)};
+        pairs[i].value = property_value(p, a);
+    }
+    return (struct value){.type = VALUE_MAP, .pairs = pairs, .len = count};
+}
+
 uint32_t stop_timeout_of(const struct type *t, const struct resource *r)
 {
-    static const char name[] = "StopTimeout";
-    struct value_pair pair = {.key = {.type = VALUE_STR, .str = name, .len = sizeof name - 1}};
-    struct value map = {.type = VALUE_MAP, .pairs = &pair};
+    struct arena a = {0};
+    struct value map = properties_map(NULL, r, &a);
+    uint32_t ms = type_get_dword(t, &map, "StopTimeout");
 
-    for (unsigned i = 0; i < r->property_count && map.len == 0; i++) {
-        const struct property *p = &r->properties[i];
-        if (!name_equal(p->name, name))
-            continue;
-        map.len = 1;
-        if (p->type == PROPERTY_DWORD)
-            pair.value = (struct value){.type = VALUE_UINT, .uint = p->dword};
-        else
-            pair.value =
-                (struct value){.type = VALUE_STR, .str = p->text, .len = (uint32_t)p->text_len};
-    }
-    return type_get_dword(t, &map, name);
+    arena_release(&a);
+    return ms;
+}
+
+/* Get how long a resource with a driver may take to stop. Its StopTimeout need not limit the whole
+ * offline (a guest may be saved first), so the monitor's limit counts. Then it is terminated. */
+static uint64_t driven_promise_ms(const struct type *t, const struct resource *r)
+{
+    struct arena a = {0};
+    struct value map = properties_map(NULL, r, &a);
+    uint32_t stop_ms = type_find_property(t, "StopTimeout") != NULL ? stop_timeout_of(t, r) : 0;
+    uint32_t ending_ms = type_ending_ms(t, &map);
+
+    arena_release(&a);
+    if (r->pending_timeout_ms == UINT32_MAX || stop_ms == UINT32_MAX)
+        return UINT64_MAX;
+    return (uint64_t)r->pending_timeout_ms + stop_ms +
+           (ending_ms > r->budget_ms ? ending_ms : r->budget_ms);
 }
 
 /* Get how long a resource may take to stop: its StopTimeout, after which it is killed. A
@@ -32,6 +75,8 @@ static uint64_t promise_ms(const struct resource *r)
     uint32_t ms = own ? stop_timeout_of(t, r) : r->pending_timeout_ms;
     unsigned times = 1;
 
+    if (t != NULL && t->driver != NULL)
+        return driven_promise_ms(t, r);
     for (unsigned i = 0; own && i < r->property_count; i++)
         if (name_equal(r->properties[i].name, "StopCommand"))
             times = 2;

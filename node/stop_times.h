@@ -17,6 +17,11 @@ struct stop_times {
  * resources of all other nodes that are up instead. */
 struct stop_times stop_times_of(const struct cluster *c, uint32_t id, bool others);
 
+/* Get the private properties of `r` as the map that a type's functions read, as they will be after
+ * `changes`. Either may be NULL. The map is in `a`, and borrows from both. */
+struct value properties_map(const struct property_list *changes, const struct resource *r,
+                            struct arena *a);
+
 /* Get the StopTimeout of a resource of type `t`. The type must have this property. The value may be
  * stored as a number or as text. */
 uint32_t stop_timeout_of(const struct type *t, const struct resource *r);

@@ -8,8 +8,6 @@
 #include "base/text.h"
 #include "node/api/build.h"
 #include "node/api/private.h"
-#include "node/replica.h"
-#include "resources/types/types.h"
 
 /* Limit for all properties of a call. It leaves room in the frame for the rest of the message. */
 enum { CALL_TEXT_BYTES_MAX = (4 << 20) - (64 << 10) };
@@ -158,23 +156,6 @@ static uint32_t take_properties(struct building *b, enum object_kind object)
     return 0;
 }
 
-/* Check private properties by the type's table; groupmgr checks the common ones. */
-static uint32_t check_private(struct building *b, const struct type *type)
-{
-    const struct value *map = value_get_map(b->params, "properties");
-
-    for (uint32_t i = 0; map != NULL && i < map->len; i++) {
-        const char *name = b->cmd.settings.properties.items[i].name;
-        if (property_is_common(name))
-            continue;
-        uint32_t code =
-            type_check_property(type, name, &map->pairs[i].value, b->fault, sizeof b->fault);
-        if (code != 0)
-            return code;
-    }
-    return 0;
-}
-
 /* Get the list `key`, NULL if it is not there. Some languages send an empty list as an empty
  * map. */
 static const struct value *list_in(const struct building *b, const char *key)
@@ -243,18 +224,7 @@ uint32_t build_resource_create(struct building *b)
         return code;
     build_named(b);
     b->cmd.settings.group = name_in(b, "group");
-    b->cmd.settings.type = name_in(b, "type");
-    const struct type *type = type_find(b->cmd.settings.type);
-    if (type == NULL) {
-        snprintf(b->fault, sizeof b->fault, "there is no resource type \"%.100s\"",
-                 b->cmd.settings.type);
-        return ERROR_CLUSTER_RESOURCE_TYPE_NOT_FOUND;
-    }
-    b->cmd.settings.type = type->name; /* The caller may have used the alias. */
-    code = check_private(b, type);
-    if (code == 0)
-        build_budget(b, type, NULL);
-    return code;
+    return build_by_new_type(b, name_in(b, "type"));
 }
 
 uint32_t build_resource_set(struct building *b)
@@ -266,15 +236,7 @@ uint32_t build_resource_set(struct building *b)
     if (code != 0)
         return code;
     build_named(b);
-    /* Look the type up in this copy of the state. However old the copy is, the type is right, since
-     * it never changes. A resource that the copy does not have yet is left to the state machine. */
-    const struct resource *r =
-        cluster_resource_by_name(replica_cluster(b->api->config.replica), b->cmd.name);
-    const struct type *type = r != NULL ? type_find(r->type) : NULL;
-    code = type != NULL ? check_private(b, type) : 0;
-    if (code == 0 && type != NULL)
-        build_budget(b, type, r);
-    return code;
+    return build_by_present_type(b);
 }
 
 uint32_t build_depend(struct building *b)

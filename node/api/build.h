@@ -18,6 +18,7 @@ struct building {
     struct command cmd;
     enum object_kind object; /* Kind of object whose common properties the call sets; 0: none. */
     char fault[PARAMS_FAULT_BYTES]; /* Why the call is refused; "": the text of the code. */
+    const char *warning;            /* Told to the caller if the call succeeds; NULL: nothing. */
 };
 
 /* Fill b->cmd for a call that has `m->build`. Returns 0, or a code with the reason in b->fault. */
@@ -47,8 +48,17 @@ uint32_t build_dependencies(struct building *b);
 uint32_t build_maintenance(struct building *b);
 uint32_t build_owner(struct building *b);
 
-/* default_budget.c: add a TerminateBudget if the call sets the first StopCommand of resource `r`.
- * For a new resource, `r` is NULL. */
+/* build_type.c: check and complete the properties in b->cmd by the resource's type. The first is
+ * for a new resource of type `name`, the second for a resource that exists. */
+uint32_t build_by_new_type(struct building *b, const char *name);
+uint32_t build_by_present_type(struct building *b);
+/* Get the property `name` of b->cmd; NULL if the command does not set it. */
+const struct property *build_given(const struct building *b, const char *name);
+/* Add a property to b->cmd. The command borrows from `p`. */
+void build_add(struct building *b, const struct property *p);
+
+/* default_budget.c: add the TerminateBudget that follows from the properties in b->cmd, if any. For
+ * a new resource, `r` is NULL. */
 void build_budget(struct building *b, const struct type *type, const struct resource *r);
 
 #endif

@@ -44,6 +44,7 @@ struct submitted {
     struct api *api;
     struct rpc_request *request;
     struct lent_client lent; /* Id 0: the call came with a client id. */
+    char *warning;           /* Owned; NULL: none. */
 };
 
 static bool is_success(uint32_t code)
@@ -70,13 +71,16 @@ static void change_answer(uint32_t code, const struct reply *reply, void *data)
         rpc_reply_error(p->request, reply->code, reply->detail[0] != '\0' ? reply->detail : NULL);
     } else {
         msgpack_sink_init(&m, &result);
-        sink_map(&m.sink, 3);
+        sink_map(&m.sink, p->warning != NULL ? 4 : 3);
         sink_kv_uint(&m.sink, "code", reply->code);
         sink_kv_uint(&m.sink, "index", reply->index);
         sink_kv_str(&m.sink, "detail", reply->detail);
+        if (p->warning != NULL)
+            sink_kv_str(&m.sink, "warning", p->warning);
         rpc_reply(p->request, &result);
         bytes_release(&result);
     }
+    free(p->warning);
     free(p);
 }
 
@@ -86,6 +90,7 @@ static void submit(struct building *b, struct rpc_request *r)
 
     p->api = b->api;
     p->request = r;
+    p->warning = b->warning != NULL ? xstrdup(b->warning) : NULL;
     if (b->cmd.client == 0) {
         p->lent = lend_client(b->api);
         b->cmd.client = p->lent.id;
@@ -96,6 +101,7 @@ static void submit(struct building *b, struct rpc_request *r)
     }
     if (!relay_change(b->api->config.relay, &b->cmd, api_timeout(b->params), change_answer, p)) {
         rpc_reply_error(r, ERROR_INVALID_PARAMETER, "the call is too large");
+        free(p->warning);
         free(p);
     }
 }

@@ -107,7 +107,10 @@ uint32_t type_check_property(const struct type *t, const char *name, const struc
                              char *message, size_t size)
 {
     const struct type_property *p = type_find_property(t, name);
+    const struct type_property of_member = {.name = name, .kind = TYPE_SZ};
 
+    if (p == NULL && t->family != NULL)
+        p = &of_member;
     if (p == NULL) {
         snprintf(message, size, "type %s has no property \"%.100s\"", t->name, name);
         return ERROR_INVALID_PARAMETER;

@@ -29,13 +29,24 @@ const struct type *type_at(unsigned position)
     return position < COUNT(types) ? types[position] : NULL;
 }
 
+const char *type_name_after(const char *prefix, const char *name)
+{
+    return prefix != NULL && strncasecmp(name, prefix, strlen(prefix)) == 0 ? name + strlen(prefix)
+                                                                            : NULL;
+}
+
+uint32_t type_ending_ms(const struct type *t, const struct value *properties)
+{
+    return t->ending_ms_for != NULL ? t->ending_ms_for(t, properties) : t->ending_ms;
+}
+
 const struct type *type_find(const char *name)
 {
     for (unsigned i = 0; i < COUNT(types); i++) {
         const struct type *t = types[i];
 
         if (name_equal(t->name, name) || name_equal(t->alias, name) ||
-            (t->family != NULL && strncasecmp(name, t->family, strlen(t->family)) == 0))
+            type_name_after(t->family, name) != NULL || type_name_after(t->shorthand, name) != NULL)
             return t;
     }
     return NULL;

@@ -58,9 +58,14 @@ struct type {
 
 unsigned type_count(void);
 const struct type *type_at(unsigned position); /* position < type_count() */
-/* Find a type by name or alias, without regard to case, or the family that `name` belongs to. NULL
- * if there is none. */
+/* Find a type by name or alias, without regard to case, or the type of which `name` is a member or
+ * a shorthand. NULL if there is none. */
 const struct type *type_find(const char *name);
+/* Get what follows `prefix`, a type's `family` or `shorthand`, in `name`. NULL if `prefix` is NULL,
+ * or `name` does not begin with it. */
+const char *type_name_after(const char *prefix, const char *name);
+/* Get how long a resource of type `t` with these properties takes to end after the lease. */
+uint32_t type_ending_ms(const struct type *t, const struct value *properties);
 
 /* Write a description as a tree, and read one. A description that is read lives in `a`, and has no
  * `ending_ms_for`. type_read() takes untrusted input, and returns false if it is no description. */
@@ -74,7 +79,7 @@ const struct type_property *type_find_property(const struct type *t, const char 
 /* Check whether private property `name` of `t` may have this value. A DWORD is an integer, or a
  * string of decimal or 0x digits; an SZ is a string, or an integer (its digits); a MULTI_SZ is an
  * array of strings, or one string. Nil and an empty string or array stand for the default, and are
- * always valid.
+ * always valid. A family takes any other name as an SZ, since it may be a property of a member.
  *
  * Returns 0 or ERROR_INVALID_PARAMETER; then `message` (of `size` bytes, never NULL) names the
  * property and what is wrong with it. */

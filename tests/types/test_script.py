@@ -67,6 +67,22 @@ def test_it_starts_and_stops_with_its_instruction(node, service):
     assert not service.daemons() and not service.drivers()
 
 
+def test_the_budget_follows_the_stop_timeout_until_it_is_chosen(node, service):
+    def change(*words):
+        answer = node.ask("resource", "set", service.name, *words)
+        shown = node.ask("resource", "show", service.name)
+        return shown["properties"]["TerminateBudget"], answer.get("warning", "")
+
+    assert change("User=") == (10000, "")
+    assert change("StopTimeout=30s") == (30000, "")
+    budget, warning = change("StopTimeout=1h")
+    assert budget == 600000 and "fence device" in warning
+    assert change("StopTimeout=") == (10000, "")
+    assert change("TerminateBudget=2s") == (2000, "")
+    budget, warning = change("StopTimeout=20s")
+    assert budget == 2000 and "TerminateBudget=20000" in warning
+
+
 def test_what_runs_already_is_taken_over(service):
     service.file("up").touch()
     service.online()
