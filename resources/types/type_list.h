@@ -2,3 +2,4 @@
 TYPE(dummy)
 TYPE(process)
 TYPE(script)
+TYPE(ocf)

@@ -1,0 +1,121 @@
+#include "resources/types/ocf/agent.h"
+
+#include <dirent.h>
+#include <stdlib.h>
+#include <strings.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "base/text.h"
+
+#define FAMILY "ocf:"
+
+enum { PART_BYTES_MAX = 120 }; /* Two parts and the family fit into NAME_BYTES_MAX. */
+
+const char *agent_root(void)
+{
+    const char *root = getenv("OCF_ROOT");
+
+    return root != NULL && root[0] != '\0' ? root : "/usr/lib/ocf";
+}
+
+/* Return whether `part` may name a provider or an agent. It has no slash, and is not "..". */
+static bool is_part(const char *part)
+{
+    size_t len = strspn(part, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-.+");
+
+    return len > 0 && len <= PART_BYTES_MAX && part[len] == '\0' && part[0] != '.';
+}
+
+static int is_part_entry(const struct dirent *entry)
+{
+    return is_part(entry->d_name);
+}
+
+/* Get the sorted names in `folder` that may be providers or agents, NULL after the last. */
+static const char **parts_in(const char *folder, struct arena *a)
+{
+    struct dirent **entries = NULL;
+    int count = scandir(folder, &entries, is_part_entry, alphasort);
+    const char **names = arena_alloc(a, (count > 0 ? (size_t)count + 1 : 1) * sizeof *names);
+
+    for (int i = 0; i < count; i++) {
+        names[i] = arena_printf(a, "%s", entries[i]->d_name);
+        free(entries[i]);
+    }
+    free(entries);
+    return names;
+}
+
+/* Get `part` as it is spelled in `folder`; `part` itself if it is not there. */
+static const char *spelling(const char *folder, const char *part, struct arena *a)
+{
+    if (access(arena_printf(a, "%s/%s", folder, part), F_OK) == 0)
+        return part;
+    for (const char **name = parts_in(folder, a); *name != NULL; name++)
+        if (name_equal(*name, part))
+            return *name;
+    return part;
+}
+
+static bool is_program(const char *path)
+{
+    struct stat s;
+
+    return stat(path, &s) == 0 && S_ISREG(s.st_mode) && access(path, X_OK) == 0;
+}
+
+static bool split(const char *type_name, struct arena *a, struct agent *ret)
+{
+    const char *provider, *colon;
+
+    if (strncasecmp(type_name, FAMILY, strlen(FAMILY)) != 0)
+        return false;
+    provider = type_name + strlen(FAMILY);
+    colon = strchr(provider, ':');
+    if (colon == NULL)
+        return false;
+    ret->provider = arena_strndup(a, provider, (size_t)(colon - provider));
+    ret->name = arena_printf(a, "%s", colon + 1);
+    return is_part(ret->provider) && is_part(ret->name);
+}
+
+enum agent_search agent_find(const char *type_name, struct arena *a, struct agent *ret,
+                             const char **ret_why)
+{
+    const char *folder = arena_printf(a, "%s/resource.d", agent_root());
+    struct agent found;
+
+    if (!split(type_name, a, &found)) {
+        *ret_why = arena_printf(a,
+                                "\"%s\" names no OCF agent: write ocf:PROVIDER:AGENT, such as "
+                                "ocf:heartbeat:IPaddr2",
+                                type_name);
+        return AGENT_MISNAMED;
+    }
+    found.provider = spelling(folder, found.provider, a);
+    folder = arena_printf(a, "%s/%s", folder, found.provider);
+    found.name = spelling(folder, found.name, a);
+    found.path = arena_printf(a, "%s/%s", folder, found.name);
+    if (!is_program(found.path)) {
+        *ret_why = arena_printf(a, "this node has no program %s: install the agent", found.path);
+        return AGENT_MISSING;
+    }
+    *ret = found;
+    return AGENT_FOUND;
+}
+
+void agents_list(FILE *out)
+{
+    struct arena a = {0};
+    const char *top = arena_printf(&a, "%s/resource.d", agent_root());
+
+    for (const char **provider = parts_in(top, &a); *provider != NULL; provider++) {
+        const char *folder = arena_printf(&a, "%s/%s", top, *provider);
+
+        for (const char **name = parts_in(folder, &a); *name != NULL; name++)
+            if (is_program(arena_printf(&a, "%s/%s", folder, *name)))
+                fprintf(out, FAMILY "%s:%s\n", *provider, *name);
+    }
+    arena_release(&a);
+}

@@ -1,0 +1,57 @@
+#include "resources/types/ocf/commands.h"
+
+#include "net/msgpack.h"
+#include "resources/types/ocf/metadata.h"
+
+static int flushed(void)
+{
+    if (fflush(stdout) == 0 && !ferror(stdout))
+        return 0;
+    perror("cannot write the answer");
+    return 1;
+}
+
+static void print_type(const struct type *t)
+{
+    struct bytes encoded = BYTES_INIT;
+    struct msgpack_sink m;
+
+    msgpack_sink_init(&m, &encoded);
+    type_write(t, &m.sink);
+    fwrite(encoded.data, 1, encoded.len, stdout);
+    bytes_release(&encoded);
+}
+
+static int describe(const char *type_name)
+{
+    struct arena a = {0};
+    struct metadata *m = arena_alloc(&a, sizeof *m);
+    const char *wrong = NULL;
+    struct agent agent;
+    int status = 1;
+
+    if (agent_find(type_name, &a, &agent, &wrong) == AGENT_FOUND)
+        wrong = metadata_load(&agent, false, &a, m);
+    if (wrong == NULL) {
+        struct type t = metadata_describe(m, &agent, &a);
+
+        print_type(&t);
+        status = flushed();
+    } else {
+        fprintf(stderr, "%s\n", wrong);
+    }
+    arena_release(&a);
+    return status;
+}
+
+int commands_run(int argc, char **argv)
+{
+    if (argc == 2 && strcmp(argv[1], "list") == 0) {
+        agents_list(stdout);
+        return flushed();
+    }
+    if (argc == 3 && strcmp(argv[1], "describe") == 0)
+        return describe(argv[2]);
+    fprintf(stderr, "usage: %s list | describe ocf:PROVIDER:AGENT\n", argv[0]);
+    return 2;
+}

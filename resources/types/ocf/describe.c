@@ -1,0 +1,52 @@
+/* Makes a type of an agent's metadata: metadata_describe() of metadata.h. */
+#include <inttypes.h>
+
+#include "base/text.h"
+#include "resources/types/ocf/metadata.h"
+
+static uint32_t longer(const struct metadata *m, enum action one, enum action other)
+{
+    return m->timeout_ms[one] > m->timeout_ms[other] ? m->timeout_ms[one] : m->timeout_ms[other];
+}
+
+/* Get the agent's advice for a property of the family; 0 if it has none. */
+static uint32_t advised_ms(const struct metadata *m, const char *property)
+{
+    if (name_equal(property, "StartTimeout"))
+        return longer(m, ACTION_START, ACTION_PROMOTE);
+    if (name_equal(property, "StopTimeout"))
+        return m->timeout_ms[ACTION_STOP];
+    if (name_equal(property, "MonitorTimeout"))
+        return longer(m, ACTION_MONITOR, ACTION_VALIDATE);
+    return 0;
+}
+
+struct type metadata_describe(const struct metadata *m, const struct agent *agent, struct arena *a)
+{
+    const struct type *family = type_find("ocf");
+    struct type t = *family;
+    struct type_property *all =
+        arena_alloc(a, ((size_t)m->parameter_count + family->property_count) * sizeof *all);
+    unsigned count = 0;
+
+    /* A parameter that is named like a property of the family can be set through Environment. */
+    for (unsigned i = 0; i < m->parameter_count; i++)
+        if (type_find_property(family, m->parameters[i].name) == NULL)
+            all[count++] = m->parameters[i];
+    for (unsigned i = 0; i < family->property_count; i++) {
+        struct type_property *p = &all[count++];
+        uint32_t ms = advised_ms(m, family->properties[i].name);
+
+        *p = family->properties[i];
+        if (ms != 0) {
+            p->default_dword = ms;
+            p->default_text = arena_printf(a, "%" PRIu32, ms);
+        }
+    }
+    t.name = t.alias = arena_printf(a, "%s%s:%s", family->family, agent->provider, agent->name);
+    t.description = m->description;
+    t.properties = all;
+    t.property_count = count;
+    t.ending_ms = type_get_dword(&t, NULL, "StopTimeout");
+    return t;
+}

@@ -1,0 +1,66 @@
+#include "resources/types/ocf/files.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "resources/run/holds.h"
+
+const char *files_folder(const char *name, struct arena *a)
+{
+    char *top = holds_folder();
+    const char *folder;
+
+    if (top == NULL)
+        return NULL;
+    folder = arena_printf(a, "%s/%s", top, name);
+    free(top);
+    return mkdir(folder, 0700) == 0 || errno == EEXIST ? folder : NULL;
+}
+
+const char *file_read_fd(int fd, struct arena *a)
+{
+    struct stat s;
+    char *text;
+
+    if (fstat(fd, &s) != 0)
+        return NULL;
+    if (s.st_size > FILE_BYTES_MAX) {
+        errno = EFBIG;
+        return NULL;
+    }
+    text = arena_alloc(a, (size_t)s.st_size + 1);
+    return pread(fd, text, (size_t)s.st_size, 0) >= 0 ? text : NULL;
+}
+
+const char *file_read(const char *path, struct arena *a)
+{
+    int fd = open(path, O_RDONLY | O_CLOEXEC);
+    const char *text;
+
+    if (fd < 0)
+        return NULL;
+    text = file_read_fd(fd, a);
+    close(fd);
+    return text;
+}
+
+bool file_replace(const char *path, const char *text, struct arena *a)
+{
+    char *draft = arena_printf(a, "%s~XXXXXX", path);
+    int fd = mkostemp(draft, O_CLOEXEC), error;
+    bool replaced;
+
+    if (fd < 0)
+        return false;
+    replaced = dprintf(fd, "%s", text) >= 0 && fsync(fd) == 0 && rename(draft, path) == 0;
+    error = errno;
+    close(fd);
+    if (!replaced)
+        unlink(draft);
+    errno = error;
+    return replaced;
+}

@@ -1,0 +1,19 @@
+/* The small files that the driver of OCF agents keeps: cached metadata, and attributes. */
+#ifndef HOLDFAST_RESOURCES_OCF_FILES_H
+#define HOLDFAST_RESOURCES_OCF_FILES_H
+
+#include "base/value.h"
+
+enum { FILE_BYTES_MAX = 1 << 20 };
+
+/* Get a folder in memory that only this user can write to, and that a reboot empties. It is made
+ * if it is missing. NULL with errno. */
+const char *files_folder(const char *name, struct arena *a);
+/* Read a file of at most FILE_BYTES_MAX bytes from its beginning, and append a NUL. NULL with
+ * errno. */
+const char *file_read_fd(int fd, struct arena *a);
+const char *file_read(const char *path, struct arena *a);
+/* Replace a file as a whole: a reader sees the old text or the new one. False with errno. */
+bool file_replace(const char *path, const char *text, struct arena *a);
+
+#endif

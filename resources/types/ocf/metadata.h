@@ -1,0 +1,44 @@
+/* What an OCF agent says about itself: the XML of its action meta-data. */
+#ifndef HOLDFAST_RESOURCES_OCF_METADATA_H
+#define HOLDFAST_RESOURCES_OCF_METADATA_H
+
+#include "resources/types/ocf/agent.h"
+#include "resources/types/types.h"
+
+enum { METADATA_PARAMETERS_MAX = 240, METADATA_LIMIT_MS = 20000 };
+
+enum action {
+    ACTION_START,
+    ACTION_STOP,
+    ACTION_MONITOR,
+    ACTION_VALIDATE,
+    ACTION_PROMOTE,
+    ACTION_DEMOTE,
+    ACTION_NOTIFY,
+    ACTION_COUNT
+};
+
+struct metadata {
+    const char *description;
+    bool follows_1_1; /* The agent follows OCF 1.1 or later. */
+    struct type_property parameters[METADATA_PARAMETERS_MAX];
+    unsigned parameter_count;
+    bool has[ACTION_COUNT];
+    uint32_t timeout_ms[ACTION_COUNT]; /* The longest that it advises; 0: it advises none. */
+};
+
+const char *action_name(enum action action);
+
+/* Read `xml`, which may hold anything. Returns NULL, or what is wrong. Texts are in `a`. */
+const char *metadata_parse(const char *xml, size_t len, struct arena *a, struct metadata *ret);
+
+/* Get the agent's metadata from the cache, or else by running the agent, for METADATA_LIMIT_MS at
+ * most. With `may_be_old`, accept what an earlier version of the agent's file has said. Returns
+ * NULL, or a sentence that says what is wrong. Texts are in `a`. */
+const char *metadata_load(const struct agent *agent, bool may_be_old, struct arena *a,
+                          struct metadata *ret);
+
+/* Describe the agent as a type: its parameters, then the family's properties. */
+struct type metadata_describe(const struct metadata *m, const struct agent *agent, struct arena *a);
+
+#endif

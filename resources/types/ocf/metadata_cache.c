@@ -1,0 +1,126 @@
+/* Runs an agent's meta-data, and keeps the XML until the agent's file changes or the machine
+ * reboots: metadata_load() of metadata.h. A cached file has the identity of the agent's file as its
+ * first line. Without a cache everything works, only slower. */
+#include <errno.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <sys/mman.h>
+#include <sys/resource.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "base/digest.h"
+#include "resources/driver/program.h"
+#include "resources/types/ocf/files.h"
+#include "resources/types/ocf/metadata.h"
+
+enum { STREAMS = 3 }; /* Standard input, output and error. */
+
+static const char *identity_of(const char *path, struct arena *a)
+{
+    struct stat s = {0};
+
+    stat(path, &s);
+    return arena_printf(a, "%ju %ju %jd %jd.%09ld\n", (uintmax_t)s.st_dev, (uintmax_t)s.st_ino,
+                        (intmax_t)s.st_size, (intmax_t)s.st_ctim.tv_sec, s.st_ctim.tv_nsec);
+}
+
+/* Run `p` with files in memory as its standard streams, and with a limit to their size. Returns its
+ * standard output; NULL with errno. */
+static const char *run_captured(const struct program *p, struct arena *a,
+                                struct program_result *ret)
+{
+    int saved[STREAMS], count = 0, error;
+    const char *output = NULL;
+    struct rlimit before;
+
+    for (; count < STREAMS; count++) {
+        int file = memfd_create("meta-data", MFD_CLOEXEC);
+
+        if (file < 0)
+            break;
+        saved[count] = fcntl(count, F_DUPFD_CLOEXEC, STREAMS);
+        dup2(file, count);
+        close(file);
+    }
+    if (count == STREAMS && getrlimit(RLIMIT_FSIZE, &before) == 0) {
+        setrlimit(RLIMIT_FSIZE, &(struct rlimit){FILE_BYTES_MAX, before.rlim_max});
+        program_run(p, ret);
+        setrlimit(RLIMIT_FSIZE, &before);
+        output = file_read_fd(STDOUT_FILENO, a);
+    }
+    error = errno;
+    while (count-- > 0) {
+        dup2(saved[count], count);
+        close(saved[count]);
+    }
+    errno = error;
+    return output;
+}
+
+/* Get the XML from the agent. Returns NULL, or what is wrong. */
+static const char *ask(const struct agent *agent, struct arena *a, const char **ret_xml)
+{
+    const struct program p = {
+        .argv = (const char *const[]){agent->path, "meta-data", NULL},
+        .environment =
+            (const char *const[]){
+                arena_printf(a, "OCF_ROOT=%s", agent_root()),
+                arena_printf(a, "OCF_RESOURCE_PROVIDER=%s", agent->provider),
+                arena_printf(a, "OCF_RESOURCE_TYPE=%s", agent->name),
+                "OCF_RESOURCE_INSTANCE=NAME", /* Agents make defaults of it. */
+                "OCF_RA_VERSION_MAJOR=1",
+                "OCF_RA_VERSION_MINOR=1",
+                "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin",
+                "LC_ALL=C",
+                NULL,
+            },
+        .limit_ms = METADATA_LIMIT_MS,
+    };
+    struct program_result r;
+    const char *xml = run_captured(&p, a, &r), *line;
+
+    if (xml == NULL)
+        return arena_printf(a, "cannot be read: %s", strerror(errno));
+    if (r.status == 0) {
+        *ret_xml = xml;
+        return NULL;
+    }
+    line = program_last_line(&r, "", a);
+    return arena_printf(a, "%s%s%.200s", program_describe(&r, a), line[0] != '\0' ? ": " : "",
+                        line);
+}
+
+/* Get the XML of a cached file; NULL if there is none for `identity` ("": for any). */
+static const char *cached(const char *path, const char *identity, struct arena *a)
+{
+    const char *text = file_read(path, a);
+
+    if (text == NULL || strncmp(text, identity, strlen(identity)) != 0)
+        return NULL;
+    return strchr(text, '\n');
+}
+
+const char *metadata_load(const struct agent *agent, bool may_be_old, struct arena *a,
+                          struct metadata *ret)
+{
+    const char *identity = identity_of(agent->path, a), *folder = files_folder("ocf-metadata", a);
+    const char *path = NULL, *xml = NULL, *wrong;
+
+    if (folder != NULL) {
+        path = arena_printf(a, "%s/%s-%016" PRIx64, folder, agent->name,
+                            digest_bytes(agent->path, strlen(agent->path)));
+        xml = cached(path, may_be_old ? "" : identity, a);
+    }
+    if (xml != NULL && metadata_parse(xml, strlen(xml), a, ret) == NULL)
+        return NULL;
+    xml = "";
+    wrong = ask(agent, a, &xml);
+    if (wrong == NULL)
+        wrong = metadata_parse(xml, strlen(xml), a, ret);
+    if (wrong != NULL)
+        return arena_printf(a, "the meta-data of %s %s", agent->path, wrong);
+    if (path != NULL)
+        file_replace(path, arena_printf(a, "%s%s", identity, xml), a);
+    return NULL;
+}

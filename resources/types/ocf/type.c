@@ -1,0 +1,43 @@
+/* Describes the family of OCF agents. A member has its agent's parameters, too, and the agent's
+ * time-outs as defaults (describe.c). */
+#include "resources/types/describe.h"
+#include "resources/types/ocf/role.h"
+
+static const struct measure_word roles[] = {
+    {"none", ROLE_NONE},
+    {"promoted", ROLE_PROMOTED},
+    {"unpromoted", ROLE_UNPROMOTED},
+    {NULL, 0},
+};
+
+static const struct type_property properties[] = {
+    NUMBER("StartTimeout", 20000, UINT32_MAX, "time for start, and for promote", MS, .min = 1),
+    NUMBER("StopTimeout", 20000, UINT32_MAX, "time for stop, with the demote before it", MS,
+           .min = 1),
+    NUMBER("MonitorTimeout", 20000, UINT32_MAX, "time for monitor, and for validate-all", MS,
+           .min = 1),
+    NUMBER("CheckLevel", 0, 100, "depth of monitor in the thorough check (OCF_CHECK_LEVEL)"),
+    NUMBER("Role", 0, ROLE_UNPROMOTED, "role to run a promotable agent in",
+           .measure = {.words = roles}),
+    SWITCH("WithoutNotify", 0, "allow a Role although the agent expects notifications"),
+    TEXTS("Environment", "more environment for the agent, each NAME=VALUE", .assignments = true),
+};
+
+static uint32_t ending_ms_for(const struct type *t, const struct value *set)
+{
+    return type_get_dword(t, set, "StopTimeout");
+}
+
+const struct type ocf_type = {
+    .name = "OCF Agent",
+    .alias = "ocf",
+    .description = "runs an OCF resource agent, named as ocf:PROVIDER:AGENT",
+    .looks_alive_ms = 10000,
+    .is_alive_ms = 60000,
+    .properties = properties,
+    .property_count = COUNT(properties),
+    .driver = "ocf",
+    .family = "ocf:",
+    .ending_ms = 20000,
+    .ending_ms_for = ending_ms_for,
+};
