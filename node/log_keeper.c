@@ -115,7 +115,7 @@ static void on_look(uv_work_t *work)
         closedir(folder);
 }
 
-/* Take the lock under which services get their logs (resources/run/guardian_child.c). */
+/* Take the lock under which services get their logs (resources/run/warden_start.c). */
 static void on_lock(uv_work_t *work)
 {
     struct log_keeper *k = (struct log_keeper *)work;

@@ -9,56 +9,18 @@
 #include <string.h>
 #include <sys/prctl.h>
 #include <sys/socket.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include "base/error.h"
 #include "base/log.h"
 #include "base/memory.h"
-#include "resources/run/cgroup.h"
-#include "resources/run/guardian_link.h"
-#include "resources/run/pace.h"
+#include "resources/run/guardian_private.h"
 #include "resources/run/pid_namespace.h"
-#include "resources/run/tree.h"
 
 enum {
-    SWEEP_MS = 20,
     STARTS_MAX = 8, /* Starts under way at the same time: see pace.h. */
     START_PATIENCE_MS = 50,
     WHY_BYTES = 400, /* The longest reason why a guardian cannot be made. */
-};
-
-struct guardian {
-    struct turn turn; /* Must be the first member. Held from the fork until the command runs. */
-    struct guardians *all;
-    struct guardian *next;
-    const struct guardian_events *events;
-    void *data;
-    struct guardian_plan plan; /* Borrowed, until the command has begun. */
-    char *cgroup;              /* Owned; NULL: none. */
-    pid_t pid;                 /* 0: not forked. */
-    int fd;
-    uv_poll_t poll;
-    bool said_gone; /* The guardian has reported that nothing of its service is left. */
-    bool lost;      /* The guardian was killed; the monitor has to end its orphans. */
-    bool ended;     /* gone() has been called. */
-    bool cancelled; /* Must not be forked any more. */
-};
-
-struct guardians {
-    uv_loop_t *loop;
-    int lock_fd;
-    const struct lease_end *deadline; /* NULL: none. */
-    const char *dir;                 /* The monitor's folder, if services run in a PID
-                                      * namespace; else NULL. */
-    struct pid_namespace *space;     /* NULL: none; if `dir` is set, the next start opens one. */
-    uv_signal_t child;
-    uv_timer_t sweep;
-    struct pace pace;
-    struct guardian *first;
-    unsigned count; /* See guardians_count(). */
-    struct tree tree;
-    unsigned open_handles;
 };
 
 /* -------------------------------------------------- messages from guardians */
@@ -131,8 +93,7 @@ static void hear(struct guardian *g, const struct guardian_message *m)
     }
 }
 
-/* Handle one message of a guardian. Returns false if no message was waiting. */
-static bool guardian_hear_one(struct guardian *g)
+bool guardian_hear_one(struct guardian *g)
 {
     struct guardian_message m;
     ssize_t n = recv(g->fd, &m, sizeof m, MSG_DONTWAIT);
@@ -161,148 +122,6 @@ static void guardian_on_readable(uv_poll_t *poll, int status, int events)
     (void)events;
     while (guardian_hear_one(g))
         continue;
-}
-
-/* ------------------------------------------------------------------- ending */
-
-static void guardian_end(struct guardian *g)
-{
-    assert(!g->ended);
-    g->ended = true;
-    pace_end(&g->all->pace, &g->turn);
-    if (g->pid != 0) {
-        uv_poll_stop(&g->poll);
-        g->all->count--;
-    }
-    g->events->gone(g->data);
-}
-
-/* List the living guardians and PID 1 of the namespace: their processes must not be killed. */
-static size_t living_guardians(const struct guardians *gs, pid_t **ret)
-{
-    size_t count = 0;
-
-    for (const struct guardian *g = gs->first; g != NULL; g = g->next)
-        count++;
-    *ret = xcalloc(count + 2, sizeof **ret);
-    count = 0;
-    if (gs->space != NULL && pid_namespace_init(gs->space) != 0)
-        (*ret)[count++] = pid_namespace_init(gs->space);
-    for (const struct guardian *g = gs->first; g != NULL; g = g->next) {
-        if (g->pid != 0 && !g->lost && !g->ended)
-            (*ret)[count++] = g->pid;
-    }
-    return count;
-}
-
-static struct guardian *find_lost(const struct guardians *gs)
-{
-    for (struct guardian *g = gs->first; g != NULL; g = g->next) {
-        if (g->lost && !g->ended)
-            return g;
-    }
-    return NULL;
-}
-
-static void reap(struct guardians *gs);
-
-/* Kill the orphans of dead guardians in the namespace: all children of its PID 1 are such orphans.
- * Returns how many may be left. */
-static size_t kill_in_space(struct guardians *gs)
-{
-    if (gs->space == NULL || pid_namespace_init(gs->space) == 0)
-        return 0;
-    if (pid_namespace_is_dying(gs->space))
-        return 1; /* The kernel kills them; reap() sees when all are gone. */
-    return tree_kill(&gs->tree, pid_namespace_init(gs->space), NULL, 0);
-}
-
-/* Kill the orphans of dead guardians: all processes below the monitor that are not below
- * a living guardian. */
-static void sweep(struct guardians *gs)
-{
-    struct guardian *g;
-    pid_t *living;
-    size_t count, left;
-
-    if (find_lost(gs) == NULL)
-        return;
-    for (g = gs->first; g != NULL; g = g->next) {
-        if (g->lost && !g->ended && g->cgroup != NULL)
-            cgroup_kill(g->cgroup);
-    }
-    count = living_guardians(gs, &living);
-    left = tree_kill(&gs->tree, getpid(), living, count);
-    free(living);
-    left += kill_in_space(gs);
-    if (left > 0)
-        return;
-    uv_timer_stop(&gs->sweep);
-    while ((g = find_lost(gs)) != NULL) {
-        if (g->cgroup != NULL)
-            cgroup_remove(g->cgroup);
-        guardian_end(g);
-    }
-}
-
-static void guardians_on_sweep(uv_timer_t *timer)
-{
-    struct guardians *gs = timer->data;
-
-    reap(gs);
-    sweep(gs);
-}
-
-static void guardian_died(struct guardian *g, int status)
-{
-    /* The guardian's last messages may still be in the socket. */
-    while (guardian_hear_one(g))
-        continue;
-    pace_end(&g->all->pace, &g->turn);
-    if (g->said_gone) {
-        guardian_end(g);
-        return;
-    }
-    log_error("guardian", "guardian %d ended before its service did (%s %d): ending the service",
-              (int)g->pid, WIFSIGNALED(status) ? "signal" : "status",
-              WIFSIGNALED(status) ? WTERMSIG(status) : WEXITSTATUS(status));
-    g->lost = true;
-    if (g->events->lost != NULL)
-        g->events->lost(g->data);
-    uv_timer_start(&g->all->sweep, guardians_on_sweep, 0, SWEEP_MS);
-}
-
-/* PID 1 of the namespace was killed. The guardians in it are lost, too, and are reaped one by one;
- * the next start makes a new namespace. */
-static void space_died(struct guardians *gs)
-{
-    log_error("guardian", "PID 1 of the services' namespace was killed, and all services in it");
-    pid_namespace_reaped(gs->space);
-}
-
-/* Reap all children: guardians, orphans of dead guardians, and PID 1 of the namespace. */
-static void reap(struct guardians *gs)
-{
-    for (;;) {
-        int status;
-        pid_t pid = waitpid(-1, &status, WNOHANG | __WALL);
-        struct guardian *g = gs->first;
-
-        if (pid <= 0)
-            return;
-        while (g != NULL && (g->pid != pid || g->lost || g->ended))
-            g = g->next;
-        if (g != NULL)
-            guardian_died(g, status);
-        else if (gs->space != NULL && pid == pid_namespace_init(gs->space))
-            space_died(gs);
-    }
-}
-
-static void guardians_on_child(uv_signal_t *handle, int signal_number)
-{
-    (void)signal_number;
-    reap(handle->data);
 }
 
 /* ----------------------------------------------------------------- starting */

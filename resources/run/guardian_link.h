@@ -1,9 +1,11 @@
 /* Messages between a guardian and its monitor, over a socket of packets, and the main function of
- * the guardian. Private to guardian.c and guardian_child.c. */
+ * the guardian. Private to the guardian*.c and warden*.c files. */
 #ifndef HOLDFAST_RESOURCES_GUARDIAN_LINK_H
 #define HOLDFAST_RESOURCES_GUARDIAN_LINK_H
 
 #include "resources/run/guardian.h"
+
+struct pid_namespace;
 
 enum guardian_order {
     GUARDIAN_RUN = 1,

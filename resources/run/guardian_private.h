@@ -1,0 +1,52 @@
+/* The monitor's side of guardians. Private to the guardian*.c files that run in the monitor. */
+#ifndef HOLDFAST_RESOURCES_GUARDIAN_PRIVATE_H
+#define HOLDFAST_RESOURCES_GUARDIAN_PRIVATE_H
+
+#include "resources/run/guardian_link.h"
+#include "resources/run/pace.h"
+#include "resources/run/tree.h"
+
+struct guardian {
+    struct turn turn; /* Must be the first member. Held from the fork until the command runs. */
+    struct guardians *all;
+    struct guardian *next;
+    const struct guardian_events *events;
+    void *data;
+    struct guardian_plan plan; /* Borrowed, until the command has begun. */
+    char *cgroup;              /* Owned; NULL: none. */
+    pid_t pid;                 /* 0: not forked. */
+    int fd;
+    uv_poll_t poll;
+    bool said_gone; /* The guardian has reported that nothing of its service is left. */
+    bool lost;      /* The guardian was killed; the monitor has to end its orphans. */
+    bool ended;     /* gone() has been called. */
+    bool cancelled; /* Must not be forked any more. */
+};
+
+struct guardians {
+    uv_loop_t *loop;
+    int lock_fd;
+    const struct lease_end *deadline; /* NULL: none. */
+    const char *dir;                  /* The monitor's folder, if services run in a PID
+                                       * namespace; else NULL. */
+    struct pid_namespace *space;      /* NULL: none; if `dir` is set, the next start opens one. */
+    uv_signal_t child;
+    uv_timer_t sweep;
+    struct pace pace;
+    struct guardian *first;
+    unsigned count; /* See guardians_count(). */
+    struct tree tree;
+    unsigned open_handles;
+};
+
+/* guardian.c */
+
+/* Handle one message of a guardian. Returns false if no message was waiting. */
+bool guardian_hear_one(struct guardian *g);
+
+/* guardian_reap.c */
+
+void guardian_end(struct guardian *g);
+void guardians_on_child(uv_signal_t *handle, int signal_number);
+
+#endif

@@ -1,0 +1,79 @@
+/* The state of a guardian process, as that process has it. Private to guardian_child.c and
+ * warden_*.c. No libuv, and nothing that waits for a disk once the service runs. */
+#ifndef HOLDFAST_RESOURCES_WARDEN_H
+#define HOLDFAST_RESOURCES_WARDEN_H
+
+#include "resources/run/guardian_link.h"
+
+/* How long killed processes may take to die before the guardian looks for them again. */
+enum { KILL_ROUND_MS = 20, KILL_ROUND_MS_MAX = 500 };
+
+struct warden {
+    const struct guardian_plan *plan;
+    const struct lease_end *deadline;  /* NULL: none. */
+    const struct pid_namespace *space; /* The namespace that the guardian runs in; NULL: none. */
+    int link, signals, log;
+    int timer; /* -1: none. */
+    uint64_t armed_ms;
+    int exec;   /* Pipe that tells whether the main process became the shell; -1: that is known. */
+    pid_t main; /* 0 once it has ended. */
+    pid_t main_group;
+    pid_t beside[GUARDIAN_COMMAND_COUNT]; /* READY, STOP and CHECK; 0: not running. */
+    bool in_cgroup;
+    bool stopping;   /* When the main process ends, the others may go on for a while. */
+    bool terminated; /* SIGTERM was sent to the main process's group, or is due. */
+    bool killing;
+    bool stop_ran;          /* STOP was started at least once. */
+    bool at_once;           /* There is no time to run STOP after the kill. */
+    uint32_t undo_limit_ms; /* The longest time that STOP may run after the kill. */
+    uint64_t undo_ms;       /* Not 0: everything was killed, and STOP may run until this time. */
+};
+
+/* guardian_child.c */
+
+void warden_tell(const struct warden *w, enum guardian_news news, int value, int detail);
+/* Return whether the STOP that runs after a kill has ended or has had its time. */
+bool warden_has_undone(const struct warden *w);
+/* Get the time-out for poll(). */
+int warden_patience_ms(const struct warden *w);
+
+/* warden_start.c */
+
+/* Open the file for the service's output. Returns the descriptor, or -1 with errno. */
+int warden_open_log(const struct guardian_plan *plan);
+void warden_start_main(struct warden *w);
+/* Read from the pipe whether the main process has become the shell, or why it could not. */
+void warden_main_told(struct warden *w);
+void warden_run_beside(struct warden *w, enum guardian_command command);
+
+/* warden_end.c */
+
+/* Reap children that have ended. False once there are none: the guardian is the reaper of all
+ * descendants, so then there are no descendants either. */
+bool warden_reap(struct warden *w);
+bool warden_wait_for_child(int timeout_ms);
+/* Kill the process groups that this guardian has started, and the cgroup, each with one call.
+ * Nearly always, these are all processes of the service. */
+void warden_kill_known(const struct warden *w);
+/* Kill all descendants. The walk over /proc, which costs far more, finds what warden_kill_known()
+ * does not. */
+void warden_kill_everything(struct warden *w);
+
+/* warden_lease.c */
+
+/* Set the timer to the deadline. A renewal moves the deadline without a message. So once per lease
+ * the timer fires for an outdated deadline, and is set again. The timer uses CLOCK_BOOTTIME, so it
+ * fires at once when a suspended machine wakes up. It may also fire early (clock_timer_ms()), and
+ * is then set again. */
+void warden_arm_timer(struct warden *w);
+bool warden_lease_is_over(const struct warden *w);
+/* True if the lease has ended before the service began, because the disk held up the guardian. A
+ * budget is for ending a service, not for starting one. */
+bool warden_is_too_late(const struct warden *w);
+
+/* warden_holds.c */
+
+/* Like undo(), for a driven resource whose processes are gone. */
+void warden_undo_driven(struct warden *w);
+
+#endif

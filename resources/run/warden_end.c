@@ -1,0 +1,137 @@
+/* Reaps and ends the processes of a guardian's service. */
+#include <errno.h>
+#include <signal.h>
+#include <sys/wait.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "resources/run/cgroup.h"
+#include "resources/run/holds.h"
+#include "resources/run/realtime.h"
+#include "resources/run/tree.h"
+#include "resources/run/warden.h"
+
+/* As long as processes keep dying, the guardian only waits. After this many such rounds it looks
+ * for processes anyway: while a service keeps forking, its processes keep dying, too. */
+enum { KILL_ROUNDS_BLIND = 8 };
+
+static void kill_beside(const struct warden *w, enum guardian_command command)
+{
+    if (w->beside[command] != 0) {
+        kill(-w->beside[command], SIGKILL);
+        kill(w->beside[command], SIGKILL); /* The process may not have made its group yet. */
+    }
+}
+
+/* End what the main process left behind when it stopped in good order, but spare STOP. READY and
+ * CHECK have nothing to look at any more, and may never end by themselves. Other processes get
+ * SIGTERM, but never twice: many programs treat a second SIGTERM as a request to hurry. */
+static void terminate_rest(const struct warden *w)
+{
+    struct tree tree = {0};
+
+    kill_beside(w, GUARDIAN_READY);
+    kill_beside(w, GUARDIAN_CHECK);
+    tree_find(&tree, getpid(), NULL, 0);
+    for (size_t i = 0; i < tree.count; i++) {
+        const struct tree_process *p = &tree.processes[i];
+        bool told = (w->terminated && p->group == w->main_group) ||
+                    (w->beside[GUARDIAN_STOP] != 0 && p->group == w->beside[GUARDIAN_STOP]);
+        if (p->below && !told)
+            kill(p->pid, SIGTERM);
+    }
+    tree_release(&tree);
+}
+
+static void ended(struct warden *w, pid_t pid, int status)
+{
+    if (pid == w->main) {
+        if (w->exec >= 0)
+            warden_main_told(w);
+        w->main = 0;
+        warden_tell(w, GUARDIAN_EXITED, status, 0);
+        if (w->plan->driver != NULL)
+            return; /* The monitor decides whether another driver follows. */
+        if (w->stopping && !w->killing)
+            terminate_rest(w);
+        else
+            w->killing = true;
+        return;
+    }
+    for (unsigned i = 0; i < GUARDIAN_COMMAND_COUNT; i++) {
+        if (w->beside[i] == pid) {
+            w->beside[i] = 0;
+            warden_tell(w, GUARDIAN_RAN, status, (int)i);
+        }
+    }
+}
+
+bool warden_reap(struct warden *w)
+{
+    for (;;) {
+        siginfo_t info = {0};
+        int status;
+
+        if (waitid(P_ALL, 0, &info, WEXITED | WNOHANG | WNOWAIT | __WALL) != 0) {
+            if (errno == EINTR)
+                continue;
+            return false;
+        }
+        if (info.si_pid == 0)
+            return true;
+        /* Until the main process is reaped, no other group can have its number. */
+        if (info.si_pid == w->main && !w->stopping)
+            kill(-w->main_group, SIGKILL);
+        if (waitpid(info.si_pid, &status, __WALL) == info.si_pid)
+            ended(w, info.si_pid, status);
+    }
+}
+
+bool warden_wait_for_child(int timeout_ms)
+{
+    struct timespec limit = {timeout_ms / 1000, timeout_ms % 1000 * 1000000L};
+    sigset_t set;
+
+    sigemptyset(&set);
+    sigaddset(&set, SIGCHLD);
+    return sigtimedwait(&set, NULL, &limit) > 0;
+}
+
+void warden_kill_known(const struct warden *w)
+{
+    if (w->main != 0) {
+        kill(-w->main_group, SIGKILL);
+        kill(w->main, SIGKILL); /* The process may not have made its group yet. */
+        realtime_hasten(w->main);
+    }
+    for (unsigned i = 0; i < GUARDIAN_COMMAND_COUNT; i++)
+        kill_beside(w, (enum guardian_command)i);
+    if (w->in_cgroup)
+        cgroup_kill(w->plan->cgroup);
+    /* Do not wait for the driver to die first: it may hang in the kernel. */
+    if (w->plan->driver != NULL)
+        holds_end(w->plan->driver->holds_fd, false);
+}
+
+void warden_kill_everything(struct warden *w)
+{
+    struct tree tree = {0};
+    unsigned blind = 0;
+    int wait_ms = KILL_ROUND_MS;
+    /* If the main process was reaped, warden_kill_known() spares its group, whose number may belong
+     * to another group now. So look for processes at once. */
+    bool look = w->main == 0;
+
+    warden_kill_known(w);
+    while (warden_reap(w)) {
+        if (!look && warden_wait_for_child(wait_ms) && ++blind < KILL_ROUNDS_BLIND)
+            continue;
+        look = false;
+        blind = 0;
+        tree_kill(&tree, getpid(), NULL, 0);
+        if (w->in_cgroup)
+            cgroup_kill(w->plan->cgroup);
+        wait_ms = wait_ms * 2 > KILL_ROUND_MS_MAX ? KILL_ROUND_MS_MAX : wait_ms * 2;
+    }
+    tree_release(&tree);
+}

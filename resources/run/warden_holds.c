@@ -1,0 +1,45 @@
+/* Ends what a driven resource holds (holds.h), after its guardian has killed its processes. */
+#include <poll.h>
+#include <unistd.h>
+
+#include "base/clock.h"
+#include "resources/run/holds.h"
+#include "resources/run/warden.h"
+
+enum { CLEAN_UP_MS = 2000 }; /* Time for a driver's clean-up that no hold asks for. */
+
+/* End all that the driver holds, however long that takes. No driver may run. */
+static void end_holds(const struct warden *w)
+{
+    for (int wait_ms = 1; !holds_end(w->plan->driver->holds_fd, true);) {
+        poll(NULL, 0, wait_ms);
+        wait_ms += wait_ms < KILL_ROUND_MS_MAX ? 1 + wait_ms / 4 : 0;
+    }
+}
+
+/* Run the driver's clean-up once, for `limit_ms` at most. Neither the monitor nor the end of the
+ * lease cuts it short: it only takes things away. */
+static void clean_up(struct warden *w, uint32_t limit_ms)
+{
+    w->undo_ms = clock_boot_ms() + limit_ms;
+    warden_run_beside(w, GUARDIAN_STOP);
+    while (warden_reap(w) && !warden_has_undone(w))
+        warden_wait_for_child(warden_patience_ms(w));
+    warden_kill_everything(w);
+    end_holds(w);
+}
+
+void warden_undo_driven(struct warden *w)
+{
+    const struct guardian_driver *driver = w->plan->driver;
+    bool has_run = w->main_group != 0 || w->plan->only_undo;
+    struct hold hold;
+
+    end_holds(w);
+    if (holds_find(driver->holds_fd, HOLD_UNDO, &hold))
+        clean_up(w, hold.undo.limit_ms);
+    else if (has_run && !w->at_once)
+        clean_up(w, CLEAN_UP_MS);
+    if (holds_are_empty(driver->holds_fd))
+        unlink(driver->holds_path);
+}

@@ -1,0 +1,64 @@
+/* One life of a resource that has a driver. Private to driven.c and driven_calls.c. */
+#ifndef HOLDFAST_RESOURCES_DRIVEN_PRIVATE_H
+#define HOLDFAST_RESOURCES_DRIVEN_PRIVATE_H
+
+#include "resources/types/driven.h"
+#include "resources/types/driver_link.h"
+#include "resources/types/handler.h"
+
+enum driven_state {
+    DRIVEN_STARTING,
+    DRIVEN_ONLINE,
+    DRIVEN_STOPPING,
+    DRIVEN_FAILED, /* Reported; the monitor's terminate() follows. */
+    DRIVEN_ENDING, /* Guardians end what is left; OFFLINE follows. */
+};
+
+struct handler {
+    const struct handler_context *context;
+    enum driven_state state;
+    struct arena arena;
+    struct guardian *guardian; /* NULL: none at the moment. */
+    struct guardian_plan plan;
+    struct guardian_driver driver; /* Its descriptors are owned; -1: not open. */
+    int link;                      /* The monitor's end; -1: not open. */
+    uv_poll_t poll;                /* Initialized if `link` is open. */
+    uv_timer_t timer;              /* The driver's patience; a delayed report or guardian. */
+    unsigned open_handles;
+
+    bool ready;     /* The present driver takes calls. */
+    bool replacing; /* The present driver is being killed. */
+    bool knows;     /* The present driver has brought the resource online, or found it. */
+    uint32_t checkpoint;
+    unsigned tries;          /* Drivers in a row that crashed or hung. */
+    struct driver_call call; /* The call that the driver works on; verb 0: none. */
+    enum driver_verb check;  /* The check that the monitor waits for; 0: none. */
+    uint64_t order;          /* Offset of the newest order. */
+    uint64_t again_ms;
+    enum handler_status failure; /* A failure that is reported from the loop, with `code`. */
+    uint32_t code;
+    char text[DRIVER_TEXT_BYTES + 128]; /* What it waits for, or how it has ended. */
+};
+
+/* driven.c */
+
+void driven_status(const struct handler *h, enum handler_status s, uint32_t code, const char *text);
+bool driven_is_over(const struct handler *h);
+/* Report a failure once; later failures follow from it and are not reported. */
+void driven_fail(struct handler *h, enum handler_status how, uint32_t code, const char *text);
+/* Have the guardian end everything. With `tidy`, the driver's clean_up() runs afterwards. */
+void driven_end(struct handler *h, bool tidy, const char *text);
+
+/* driven_calls.c */
+
+/* Give the driver its next call, if it is idle and there is one. */
+void driven_call_next(struct handler *h);
+/* Kill the driver; driven_on_exited() starts the next one. */
+void driven_replace(struct handler *h);
+/* Read one message for each turn of the loop: a driver that never stops talking cannot keep the
+ * monitor from other work. */
+void driven_on_readable(uv_poll_t *poll, int error, int events);
+void driven_on_started(pid_t pid, void *data);
+void driven_on_exited(int wait_status, void *data);
+
+#endif
