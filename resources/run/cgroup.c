@@ -12,14 +12,16 @@
 
 #include "base/memory.h"
 
-/* Get the path from the line "0::PATH" of /proc/self/cgroup. */
-static char *own_path(void)
+char *cgroup_path_of(pid_t pid)
 {
-    FILE *f = fopen("/proc/self/cgroup", "re");
-    char *line = NULL, *path = NULL;
+    char name[32] = "/proc/self/cgroup", *line = NULL, *path = NULL;
     size_t size = 0;
     ssize_t n;
+    FILE *f;
 
+    if (pid != 0)
+        snprintf(name, sizeof name, "/proc/%d/cgroup", (int)pid);
+    f = fopen(name, "re");
     if (f == NULL)
         return NULL;
     while (path == NULL && (n = getline(&line, &size, f)) > 0) {
@@ -31,7 +33,7 @@ static char *own_path(void)
     return path;
 }
 
-static char *mount_point(void)
+char *cgroup_mount_point(void)
 {
     FILE *f = setmntent("/proc/self/mounts", "re");
     struct mntent entry;
@@ -81,8 +83,8 @@ static bool works_in(const char *own)
 
 char *cgroup_own(void)
 {
-    char *path = own_path();
-    char *point = mount_point();
+    char *path = cgroup_path_of(0);
+    char *point = cgroup_mount_point();
     char *own = NULL;
 
     if (path != NULL && point != NULL)

@@ -5,6 +5,13 @@
 #define HOLDFAST_RESOURCES_CGROUP_H
 
 #include <stdbool.h>
+#include <sys/types.h>
+
+/* Get the folder where version 2 is mounted; NULL if it is not. The caller frees it. */
+char *cgroup_mount_point(void);
+/* Get the cgroup of process `pid` (0: this one), as a path below that folder, with "/" first. NULL
+ * if the process is gone or has none. The caller frees it. */
+char *cgroup_path_of(pid_t pid);
 
 /* Get the folder of this process's own cgroup, if cgroups can be made in it and ended with
  * cgroup.kill (Linux 5.14); else NULL. The caller frees it. */
