@@ -12,7 +12,10 @@
 #include <unistd.h>
 
 #include "base/clock.h"
+#include "resources/driver/driver.h"
 #include "resources/run/exec.h"
+
+enum { PROGRESS_MS = 60000 };
 
 static _Noreturn void become(const struct program *p, int report, pid_t driver)
 {
@@ -49,6 +52,21 @@ static bool ends_by(pid_t child, uint64_t end_ms)
     if (process.fd >= 0)
         close(process.fd);
     return ended;
+}
+
+/* Like ends_by(), and announce the wait if `p` asks for that. */
+static bool ends_in_time(const struct program *p, pid_t child, uint64_t end_ms)
+{
+    uint64_t now_ms;
+
+    if (p->progress == NULL)
+        return ends_by(child, end_ms);
+    while ((now_ms = clock_boot_ms()) < end_ms) {
+        driver_progress((uint32_t)(end_ms - now_ms), "%s", p->progress);
+        if (ends_by(child, end_ms - now_ms < PROGRESS_MS ? end_ms : now_ms + PROGRESS_MS))
+            return true;
+    }
+    return false;
 }
 
 static off_t log_size(void)
@@ -93,7 +111,7 @@ void program_run(const struct program *p, struct program_result *ret)
     ret->error = child < 0 ? errno : 0;
     close(report[1]);
     if (child > 0) {
-        ret->timed_out = !ends_by(child, end_ms);
+        ret->timed_out = !ends_in_time(p, child, end_ms);
         if (ret->timed_out) {
             kill(-child, SIGKILL);
             kill(child, SIGKILL); /* The child may not have made its group yet. */

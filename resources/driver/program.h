@@ -16,6 +16,9 @@ struct program {
     const char *const *environment; /* Added to the driver's own; NULL: nothing. */
     const char *user;               /* NULL: the driver's own. */
     uint32_t limit_ms;              /* Then its process group is killed. */
+    /* Not NULL: announced with driver_progress(), at the start and once a minute. So the default
+     * PendingTimeout does not cut a longer `limit_ms` short. */
+    const char *progress;
 };
 
 struct program_result {
