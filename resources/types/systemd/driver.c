@@ -1,0 +1,375 @@
+/* The driver of "Generic Service". systemd starts and stops the unit, but is not needed to end it:
+ * the guardian kills the unit's cgroup (unit_cgroup.h), and the gate (gate.h) keeps it from coming
+ * back. Only a unit that stays active without processes needs systemd, and has a HOLD_UNDO. */
+#include <errno.h>
+#include <poll.h>
+#include <stdio.h>
+#include <sys/pidfd.h>
+#include <systemd/sd-daemon.h>
+#include <unistd.h>
+
+#include "base/clock.h"
+#include "base/error.h"
+#include "resources/types/systemd/gate.h"
+#include "resources/types/systemd/refusal.h"
+#include "resources/types/systemd/unit_cgroup.h"
+
+enum {
+    GREETING_MS = 15000, /* A systemd that is silent for this long is not asked to start a unit. */
+    LOOK_MS = 1000,      /* Time for an answer about a running unit, and between two looks. */
+    AFTERMATH_MS = 1000, /* Time for the ExecStopPost of a unit that has failed. */
+};
+
+/* A process is the driver of one resource, so these are the state of the process. */
+static struct manager manager;
+static struct {
+    bool reserved;
+    bool silent;       /* systemd has not answered the last look. */
+    bool had_daemon;   /* A forking unit was seen with processes. */
+    uint64_t since_ms; /* When the unit was first seen to stop; 0: it was not. */
+    uint32_t pid;
+    int pid_fd; /* Readable once `pid` has ended; -1: none. */
+} seen = {.pid_fd = -1};
+
+/* Get ServiceName with its ending, as systemctl would complete it. */
+static const char *given_name(struct driver *d)
+{
+    static const char endings[] = " .service .socket .target .device .mount .automount .swap "
+                                  ".timer .path .slice .scope ";
+    const char *name = driver_text(d, "ServiceName"), *dot = strrchr(name, '.');
+
+    if (dot != NULL && strstr(endings, arena_printf(&d->call, " %s ", dot)) != NULL)
+        return name;
+    return arena_printf(&d->call, "%s.service", name);
+}
+
+static int read_unit(struct driver *d, struct service *ret)
+{
+    int rc;
+
+    manager.changed = false;
+    rc = service_read(&manager, manager.unit[0] != '\0' ? manager.unit : given_name(d), &d->call,
+                      ret);
+    if (rc == 0 && manager.unit[0] == '\0') {
+        snprintf(manager.unit, sizeof manager.unit, "%s", ret->id);
+        manager.changed = true; /* Its signals were not recognized until now. */
+    }
+    return rc;
+}
+
+static enum driver_outcome fail_call(struct driver *d, int rc, const char *verb)
+{
+    return driver_fail(rc == -ETIMEDOUT ? ERROR_SERVICE_REQUEST_TIMEOUT : ERROR_RESOURCE_FAILED,
+                       "cannot %s %s: %s", verb, given_name(d), manager.error);
+}
+
+/* ------------------------------------------------------------------ watching */
+
+static void forget_main_process(void)
+{
+    if (seen.pid_fd < 0)
+        return;
+    driver_unwatch(seen.pid_fd);
+    close(seen.pid_fd);
+    seen.pid_fd = -1;
+}
+
+/* Watch the main process too: a systemd that hangs does not report its end. */
+static void follow(struct driver *d, const struct service *s)
+{
+    seen.reserved = seen.reserved || gate_reserve(d, s->id);
+    seen.had_daemon |= strcmp(s->type, "forking") == 0 && strcmp(s->sub_state, "running") == 0;
+    if (s->main_pid == seen.pid)
+        return;
+    forget_main_process();
+    seen.pid = s->main_pid;
+    driver_tell_pid((pid_t)seen.pid);
+    seen.pid_fd = seen.pid != 0 ? pidfd_open((pid_t)seen.pid, 0) : -1;
+    if (seen.pid_fd >= 0)
+        driver_watch(seen.pid_fd);
+}
+
+/* Judge a unit that is not up. The guardian kills what is left of a failed resource, so a stop
+ * that is under way gets its time first. */
+static enum driver_outcome judge_end(struct driver *d, const struct service *s)
+{
+    bool clean = strcmp(s->result, "success") == 0;
+
+    if (seen.since_ms == 0)
+        seen.since_ms = clock_boot_ms();
+    if (strcmp(s->active_state, "deactivating") == 0 &&
+        clock_boot_ms() - seen.since_ms <
+            (clean ? driver_number(d, "StopTimeout") : AFTERMATH_MS)) {
+        driver_wake_in(LOOK_MS);
+        return DRIVER_DONE;
+    }
+    if (clean)
+        return driver_fail(ERROR_SERVICE_NOT_ACTIVE,
+                           "%s was stopped or restarted outside of the cluster, or has exited with "
+                           "status 0",
+                           s->id);
+    return driver_fail(ERROR_RESOURCE_FAILED, "%s has failed: %s; see `journalctl -u %s`", s->id,
+                       service_describe_end(s, &d->call), s->id);
+}
+
+/* Judge the unit by its cgroup alone. */
+static enum driver_outcome judge_without_systemd(struct driver *d)
+{
+    if (!seen.silent)
+        driver_log("%s; the unit counts as running while it has processes", manager.error);
+    seen.silent = true;
+    if (!holds_find(d->holds, HOLD_UNDO, NULL) && unit_cgroup_is_empty(d))
+        return driver_fail(ERROR_RESOURCE_FAILED, "%s has no process left, and %s", given_name(d),
+                           manager.error);
+    driver_wake_in(LOOK_MS);
+    return DRIVER_DONE;
+}
+
+static enum driver_outcome systemd_look(struct driver *d)
+{
+    struct service s;
+    enum driver_outcome outcome = DRIVER_DONE;
+
+    manager_allow(&manager, LOOK_MS);
+    if (read_unit(d, &s) < 0)
+        return judge_without_systemd(d);
+    seen.silent = false;
+    follow(d, &s);
+    if (!service_is_up(&s))
+        outcome = judge_end(d, &s);
+    else if (seen.had_daemon && strcmp(s.sub_state, "exited") == 0)
+        outcome = driver_fail(ERROR_RESOURCE_FAILED, "%s has no process left", s.id);
+    if (manager.changed)
+        driver_wake_in(0);
+    return outcome;
+}
+
+static enum driver_outcome systemd_check(struct driver *d, bool thorough)
+{
+    (void)thorough;
+    return systemd_look(d);
+}
+
+static enum driver_outcome systemd_wake(struct driver *d)
+{
+    struct pollfd process = {.fd = seen.pid_fd, .events = POLLIN};
+
+    manager_listen(&manager);
+    if (poll(&process, 1, 0) == 1) {
+        forget_main_process();
+        manager.changed = true;
+    }
+    if (manager.changed || seen.silent || seen.since_ms != 0)
+        return systemd_look(d);
+    return DRIVER_DONE; /* The signals were about other units. */
+}
+
+/* ------------------------------------------------------------------ starting */
+
+/* Take all holds, and open the gate. `s` is read again. */
+static enum driver_outcome prepare(struct driver *d, struct service *s)
+{
+    struct hold undo = {.kind = HOLD_UNDO};
+    int rc;
+
+    seen.reserved = gate_reserve(d, s->id);
+    if (!seen.reserved && errno == EWOULDBLOCK)
+        return driver_say(DRIVER_NOWHERE, ERROR_ALREADY_EXISTS,
+                          "another resource runs %s on this node: delete one of the two", s->id);
+    undo.undo.limit_ms = driver_number(d, "StopTimeout");
+    if (!seen.reserved || !unit_cgroup_hold(d, s) || !gate_open(d, s->id) ||
+        !gate_install(d, s->id))
+        return driver_say(service_is_down(s) ? DRIVER_NOT_HERE : DRIVER_NOWHERE,
+                          error_from_errno(errno), "cannot take charge of %s: %s", s->id,
+                          errno == ENOTSUP ? "that needs cgroups of version 2, and Linux 5.14"
+                                           : strerror(errno));
+    /* systemd forgets a stopped unit that nothing refers to, and then reads its files anew. */
+    rc = read_unit(d, s);
+    if (rc == 0 && (s->need_daemon_reload || !gate_is_loaded(s, &d->call))) {
+        driver_log("having systemd reload its units, for the drop-in of %s", s->id);
+        rc = manager_order(&manager, "Reload", "");
+        rc = rc < 0 ? rc : read_unit(d, s);
+    }
+    if (rc < 0)
+        return fail_call(d, rc, "prepare");
+    if (!gate_is_loaded(s, &d->call))
+        return driver_fail(ERROR_CLUSTER_RESOURCE_CONFIGURATION_ERROR,
+                           "another file overrides zz-holdfast.conf: see `systemctl cat %s`",
+                           s->id);
+    /* The reload may have brought another slice. */
+    if (!unit_cgroup_hold(d, s) || (service_needs_undo(s) && !holds_take(d->holds, &undo)))
+        return driver_fail(error_from_errno(errno), "cannot note its hold: %s", strerror(errno));
+    return DRIVER_DONE;
+}
+
+static enum driver_outcome fail_start(struct driver *d, const struct service *s)
+{
+    const char *why = "one of its conditions does not hold, or it has ended at once";
+
+    if (strcmp(manager.job_result, "dependency") == 0)
+        why = "a unit that it requires has failed";
+    else if (strcmp(s->result, "success") != 0)
+        why = service_describe_end(s, &d->call);
+    else if (strcmp(manager.job_result, "canceled") == 0)
+        why = "it was stopped outside of the cluster";
+    return driver_fail(ERROR_RESOURCE_FAILED, "%s did not start: %s; see `journalctl -u %s`", s->id,
+                       why, s->id);
+}
+
+/* If the unit is up or starting already, systemd merges the job, and nothing starts twice. */
+static enum driver_outcome start(struct driver *d, struct service *s)
+{
+    int rc;
+
+    /* Clear systemd's count of starts: the resource's restart policy sets the limit. */
+    manager_order(&manager, "ResetFailedUnit", "s", manager.unit);
+    rc = manager_order(&manager, "StartUnit", "ss", manager.unit, "replace");
+    while (rc == 0 && (rc = read_unit(d, s)) == 0 && s->job != 0)
+        if (!manager_wait(&manager, LOOK_MS))
+            return driver_fail(ERROR_RESOURCE_CALL_TIMED_OUT,
+                               "%s is still %s (%s) after StartTimeout: see `systemctl list-jobs`",
+                               s->id, s->active_state, s->sub_state);
+    if (rc == 0 && !gate_close(d, manager.unit))
+        return driver_fail(error_from_errno(errno), "cannot remove a permit: %s", strerror(errno));
+    /* Look again: a restart by hand may have slipped through before the gate closed. */
+    rc = rc < 0 ? rc : read_unit(d, s);
+    if (rc < 0)
+        return fail_call(d, rc, "start");
+    if (!service_is_up(s))
+        return fail_start(d, s);
+    if (!unit_cgroup_hold(d, s))
+        return driver_fail(error_from_errno(errno), "cannot note its hold: %s", strerror(errno));
+    holds_drop(d->holds, HOLD_PERMIT);
+    return DRIVER_DONE;
+}
+
+static enum driver_outcome systemd_online(struct driver *d)
+{
+    uint32_t limit_ms = driver_number(d, "StartTimeout");
+    enum driver_outcome outcome;
+    struct service s;
+    bool was_up;
+    int rc;
+
+    if (sd_booted() <= 0 || geteuid() != 0)
+        return driver_say(DRIVER_NOT_HERE, ERROR_NOT_SUPPORTED,
+                          "units need a machine that runs systemd, and a node that runs as root");
+    driver_progress(GREETING_MS, "an answer from systemd");
+    manager_allow(&manager, limit_ms < GREETING_MS ? limit_ms : GREETING_MS);
+    rc = manager_order(&manager, "LoadUnit", "s", given_name(d));
+    if (rc == -EINVAL)
+        return driver_say(DRIVER_NOWHERE, ERROR_INVALID_NAME, "correct ServiceName: %s",
+                          manager.error);
+    rc = rc < 0 ? rc : read_unit(d, &s);
+    if (rc < 0)
+        return fail_call(d, rc, "load");
+    was_up = service_is_up(&s);
+    driver_progress(limit_ms, "systemd to start %s", s.id);
+    manager_allow(&manager, limit_ms);
+    outcome = refusal_check(d, &manager, &s);
+    if (outcome == DRIVER_DONE)
+        outcome = prepare(d, &s);
+    if (outcome == DRIVER_DONE)
+        outcome = start(d, &s);
+    if (outcome != DRIVER_DONE)
+        return outcome;
+    follow(d, &s);
+    driver_wake_in(0);
+    return was_up ? driver_say(DRIVER_DONE, 0, "taken over: %s was running", s.id) : DRIVER_DONE;
+}
+
+/* ------------------------------------------------------------------ stopping */
+
+static bool node_is_stopping(struct driver *d)
+{
+    const char *name = gate_node_unit(&d->call);
+    struct service node;
+
+    return name[0] != '\0' && service_read(&manager, name, &d->call, &node) == 0 && node.job != 0;
+}
+
+/* Stop the unit, and wait until it is down. Returns as manager_call(). */
+static int stop(struct driver *d, struct service *s)
+{
+    int rc = read_unit(d, s);
+
+    if (rc < 0 || (service_is_down(s) && s->job == 0))
+        return rc;
+    if (service_is_up(s)) /* The guardian may have ended a start in its last moment. */
+        gate_allow_commands(d, s->id);
+    rc = manager_order(&manager, "StopUnit", "ss", manager.unit, "replace");
+    while (rc == 0 && (rc = read_unit(d, s)) == 0 && !service_is_down(s)) {
+        /* The drop-in orders this job after a stop of Holdfast, which in turn waits for it. */
+        if (service_is_up(s) && node_is_stopping(d))
+            rc = manager_order(&manager, "StopUnit", "ss", manager.unit, "ignore-dependencies");
+        if (!manager_wait(&manager, LOOK_MS)) {
+            snprintf(manager.error, sizeof manager.error, "it is still %s (%s) after StopTimeout",
+                     s->active_state, s->sub_state);
+            return -ETIMEDOUT;
+        }
+    }
+    return rc;
+}
+
+/* Stop a unit that has a HOLD_UNDO. systemd cannot repeat an ExecStop that has failed, so then the
+ * hold stays until an administrator has cleaned up and reset the unit. */
+static enum driver_outcome undo(struct driver *d)
+{
+    struct service s;
+    int rc = stop(d, &s);
+
+    if (rc < 0)
+        return fail_call(d, rc, "stop");
+    if (strcmp(s.type, "oneshot") == 0 && strcmp(s.active_state, "failed") == 0 &&
+        s.active_enter_us >= s.inactive_exit_us) {
+        const char *text = arena_printf(&d->call,
+                                        "the stop of %s has failed (result %s): undo its start by "
+                                        "hand, then run `systemctl reset-failed %s`",
+                                        s.id, s.result, s.id);
+
+        snprintf(manager.error, sizeof manager.error, "%s", text);
+        return driver_fail(ERROR_RESOURCE_FAILED, "%s", text);
+    }
+    holds_drop(d->holds, HOLD_UNDO);
+    return DRIVER_DONE;
+}
+
+/* The hold on the cgroup stays, so that the guardian kills what KillMode= has spared. */
+static enum driver_outcome systemd_offline(struct driver *d)
+{
+    uint32_t limit_ms = type_get_dword(d->type, d->newest, "StopTimeout");
+    struct service s;
+
+    if (!holds_find(d->holds, HOLD_CGROUP, NULL))
+        return DRIVER_DONE; /* Nothing was started. */
+    driver_progress(limit_ms, "systemd to stop %s", given_name(d));
+    manager_allow(&manager, limit_ms);
+    if (holds_find(d->holds, HOLD_UNDO, NULL))
+        return undo(d);
+    if (stop(d, &s) < 0)
+        return driver_say(DRIVER_DONE, 0, "killed: %s", manager.error);
+    if (strcmp(s.result, "success") != 0)
+        return driver_say(DRIVER_DONE, 0, "stopped: %s", service_describe_end(&s, &d->call));
+    return DRIVER_DONE;
+}
+
+static void systemd_clean_up(struct driver *d)
+{
+    manager_allow(&manager, driver_number(d, "StopTimeout"));
+    if (holds_find(d->holds, HOLD_UNDO, NULL) && undo(d) != DRIVER_DONE)
+        driver_log("%s", manager.error);
+}
+
+int main(int argc, char **argv)
+{
+    static const struct driver_ops ops = {
+        .online = systemd_online,
+        .find = systemd_look,
+        .offline = systemd_offline,
+        .check = systemd_check,
+        .wake = systemd_wake,
+        .clean_up = systemd_clean_up,
+    };
+
+    return driver_main(argc, argv, &ops);
+}

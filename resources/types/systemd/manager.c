@@ -1,0 +1,136 @@
+#include "resources/types/systemd/manager.h"
+
+#include <errno.h>
+#include <poll.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "base/clock.h"
+#include "resources/driver/driver.h"
+
+enum { RECONNECT_MS = 50 };
+
+void manager_allow(struct manager *m, uint32_t ms)
+{
+    m->deadline_ms = clock_boot_ms() + ms;
+}
+
+static uint64_t left_us(const struct manager *m)
+{
+    uint64_t now_ms = clock_boot_ms();
+
+    return m->deadline_ms > now_ms ? (m->deadline_ms - now_ms) * 1000 : 0;
+}
+
+static void disconnect(struct manager *m)
+{
+    driver_unwatch(m->socket);
+    m->bus = sd_bus_close_unref(m->bus);
+    m->changed = true; /* Signals may be lost. */
+}
+
+static void hear(struct manager *m, sd_bus_message *signal)
+{
+    const char *job, *unit, *result, *path = sd_bus_message_get_path(signal);
+    char *name = NULL;
+    uint32_t id;
+
+    if (sd_bus_message_is_signal(signal, MANAGER_INTERFACE, "JobRemoved") > 0) {
+        if (sd_bus_message_read(signal, "uoss", &id, &job, &unit, &result) > 0 &&
+            strcmp(unit, m->unit) == 0) {
+            snprintf(m->job_result, sizeof m->job_result, "%s", result);
+            m->changed = true;
+        }
+    } else if (path != NULL && sd_bus_path_decode(path, MANAGER_PATH "/unit", &name) > 0) {
+        m->changed |= strcmp(name, m->unit) == 0;
+        free(name);
+    }
+}
+
+/* On this socket systemd sends all its signals without a subscription. */
+void manager_listen(struct manager *m)
+{
+    for (int rc = 1; m->bus != NULL && rc > 0;) {
+        sd_bus_message *message = NULL;
+
+        rc = sd_bus_process(m->bus, &message);
+        if (message != NULL)
+            hear(m, message);
+        sd_bus_message_unref(message);
+        if (rc < 0 || sd_bus_is_open(m->bus) <= 0)
+            disconnect(m);
+    }
+}
+
+static void begin_connecting(struct manager *m)
+{
+    if (sd_bus_new(&m->bus) < 0)
+        return;
+    if (sd_bus_set_address(m->bus, "unix:path=/run/systemd/private") < 0 ||
+        sd_bus_start(m->bus) < 0) {
+        m->bus = sd_bus_close_unref(m->bus);
+        return;
+    }
+    m->socket = sd_bus_get_fd(m->bus);
+    driver_watch(m->socket);
+}
+
+/* Wait for the handshake here: sd_bus_call() would wait for it without regard to its time-out. */
+static bool connect_in_time(struct manager *m)
+{
+    while (left_us(m) > 0) {
+        if (m->bus == NULL)
+            begin_connecting(m);
+        manager_listen(m);
+        if (m->bus == NULL)
+            poll(NULL, 0, RECONNECT_MS);
+        else if (sd_bus_is_ready(m->bus) > 0)
+            return true;
+        else
+            sd_bus_wait(m->bus, left_us(m));
+    }
+    return false;
+}
+
+int manager_call(struct manager *m, const char *path, const char *interface, const char *method,
+                 sd_bus_message **ret_reply, const char *types, ...)
+{
+    while (connect_in_time(m)) {
+        sd_bus_error error = SD_BUS_ERROR_NULL;
+        sd_bus_message *call = NULL;
+        va_list arguments;
+        int rc = sd_bus_message_new_method_call(m->bus, &call, NULL, path, interface, method);
+
+        va_start(arguments, types);
+        if (rc >= 0)
+            rc = sd_bus_message_appendv(call, types, arguments);
+        va_end(arguments);
+        if (rc >= 0) /* A time-out of 0 would mean the library's default. */
+            rc = sd_bus_call(m->bus, call, left_us(m) + 1, &error, ret_reply);
+        snprintf(m->error, sizeof m->error, "%s",
+                 error.message != NULL ? error.message : strerror(rc < 0 ? -rc : 0));
+        sd_bus_error_free(&error);
+        sd_bus_message_unref(call);
+        manager_listen(m); /* Signals that the call has queued do not make the socket readable. */
+        if (rc >= 0)
+            return 0;
+        if (m->bus != NULL && rc != -ETIMEDOUT)
+            return rc;
+    }
+    snprintf(m->error, sizeof m->error, "systemd does not answer");
+    return -ETIMEDOUT;
+}
+
+bool manager_wait(struct manager *m, uint32_t ms)
+{
+    uint64_t until_ms = clock_boot_ms() + ms, now_ms;
+
+    if (until_ms > m->deadline_ms)
+        until_ms = m->deadline_ms;
+    while (!m->changed && m->bus != NULL && (now_ms = clock_boot_ms()) < until_ms) {
+        sd_bus_wait(m->bus, (until_ms - now_ms) * 1000);
+        manager_listen(m);
+    }
+    return left_us(m) > 0;
+}

@@ -1,0 +1,43 @@
+/* The connection to systemd. It uses the socket that systemctl uses as root, not the system bus:
+ * it works while dbus-daemon hangs, and during a shutdown. Every function returns by the deadline,
+ * whatever systemd does, and connects again after a daemon-reexec. */
+#ifndef HOLDFAST_RESOURCES_SYSTEMD_MANAGER_H
+#define HOLDFAST_RESOURCES_SYSTEMD_MANAGER_H
+
+#include <stdbool.h>
+#include <stdint.h>
+#include <systemd/sd-bus.h>
+
+#define MANAGER_PATH "/org/freedesktop/systemd1"
+#define MANAGER_INTERFACE "org.freedesktop.systemd1.Manager"
+#define MANAGER_PROPERTIES "org.freedesktop.DBus.Properties"
+
+/* A zeroed struct is valid. While it is connected, the driver watches its socket. */
+struct manager {
+    sd_bus *bus; /* NULL: not connected. */
+    int socket;
+    uint64_t deadline_ms; /* By clock_boot_ms(). */
+    char unit[256];       /* The unit whose signals count; set by the caller. */
+    bool changed;         /* The unit may have changed; reset by the caller. */
+    char job_result[32];  /* How the unit's last job has ended, such as "dependency". */
+    char error[256];      /* Why the last call has failed. */
+};
+
+/* Set the deadline to `ms` from now. */
+void manager_allow(struct manager *m, uint32_t ms);
+
+/* Call a method whose arguments are texts; `types` has an "s" for each. The method must be safe to
+ * repeat. `ret_reply` may be NULL; the caller unrefs the reply. Returns 0, -ETIMEDOUT if systemd
+ * was silent until the deadline (it may still carry out the call later), or another negative errno
+ * if it has refused. */
+int manager_call(struct manager *m, const char *path, const char *interface, const char *method,
+                 sd_bus_message **ret_reply, const char *types, ...);
+#define manager_order(m, method, ...) \
+    manager_call(m, MANAGER_PATH, MANAGER_INTERFACE, method, NULL, __VA_ARGS__)
+
+/* Take in the signals that have arrived. Does not block. */
+void manager_listen(struct manager *m);
+/* Wait until `changed` is set, for `ms` at most. Returns false if the deadline has passed. */
+bool manager_wait(struct manager *m, uint32_t ms);
+
+#endif

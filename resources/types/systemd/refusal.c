@@ -1,0 +1,81 @@
+#include "resources/types/systemd/refusal.h"
+
+#include "base/error.h"
+#include "resources/types/systemd/gate.h"
+
+/* Get why no node can run the unit as a resource; NULL if nothing speaks against it. */
+static const char *fault_of_kind(struct driver *d, const struct service *s)
+{
+    const char *kind = strrchr(s->id, '.');
+    bool oneshot = strcmp(s->type, "oneshot") == 0;
+
+    if (kind == NULL || strcmp(kind, ".service") != 0)
+        return "is no service, so it cannot be ended without systemd: name the service behind it, "
+               "or use the type File System for a mount";
+    if (strcmp(s->id, gate_node_unit(&d->call)) == 0)
+        return "is Holdfast itself";
+    if (oneshot && !s->has_stop_command && s->consists_of[0] != NULL)
+        return arena_printf(&d->call, "only stands for other units: name one of those, such as %s",
+                            s->consists_of[0]);
+    if (oneshot && !service_needs_undo(s))
+        return "has Type=oneshot, so it needs RemainAfterExit=yes and an ExecStop that undoes it";
+    if (service_needs_undo(s) && d->budget_ms == 0)
+        return "has RemainAfterExit=yes, so only its ExecStop ends it: set the resource's "
+               "TerminateBudget to the time which that takes";
+    if (s->pam_name[0] != '\0')
+        return "has PAMName=, which moves its processes out of its cgroup: remove that setting";
+    if (strcmp(s->standard_input, "null") != 0 && !gate_is_loaded(s, &d->call))
+        return "has StandardInput=, which Holdfast needs for itself: redirect it in ExecStart";
+    return NULL;
+}
+
+/* Find an enabled unit that starts this one at boot, or by socket, timer or path. Returns as
+ * manager_call(); *ret is NULL if there is none. */
+static int find_starter(struct driver *d, struct manager *m, const struct service *s,
+                        const char **ret)
+{
+    const char **const lists[] = {s->triggered_by, s->wanted_by, s->required_by};
+
+    *ret = strcmp(s->unit_file_state, "enabled") == 0 ? s->id : NULL;
+    for (size_t i = 0; i < sizeof lists / sizeof lists[0]; i++) {
+        for (const char **name = lists[i]; *name != NULL && *ret == NULL; name++) {
+            struct service other;
+            int rc = service_read(m, *name, &d->call, &other);
+
+            if (rc < 0)
+                return rc;
+            if (strcmp(other.unit_file_state, "enabled") == 0)
+                *ret = other.id;
+        }
+    }
+    return 0;
+}
+
+enum driver_outcome refusal_check(struct driver *d, struct manager *m, const struct service *s)
+{
+    const uint32_t code = ERROR_CLUSTER_RESOURCE_CONFIGURATION_ERROR;
+    /* A refused unit that runs is left alone, so no other node may start it. */
+    enum driver_outcome here = service_is_down(s) ? DRIVER_NOT_HERE : DRIVER_NOWHERE;
+    const char *fault, *starter;
+
+    if (strcmp(s->load_state, "not-found") == 0)
+        return driver_say(here, ERROR_FILE_NOT_FOUND,
+                          "this node has no unit %s: install it, or correct ServiceName", s->id);
+    if (strcmp(s->load_state, "masked") == 0)
+        return driver_say(here, code, "%s is masked: run `systemctl unmask %s`", s->id, s->id);
+    if (strcmp(s->load_state, "loaded") != 0)
+        return driver_say(here, code, "systemd cannot load %s (%s): see `systemctl status %s`",
+                          s->id, s->load_state, s->id);
+    fault = fault_of_kind(d, s);
+    if (fault != NULL)
+        return driver_say(DRIVER_NOWHERE, code, "%s %s", s->id, fault);
+    if (find_starter(d, m, s, &starter) < 0)
+        return driver_fail(ERROR_SERVICE_REQUEST_TIMEOUT, "cannot check what else starts %s: %s",
+                           s->id, m->error);
+    if (starter != NULL)
+        return driver_say(here, code,
+                          "after a boot %s would run beside the cluster's copy, because %s is "
+                          "enabled: run `systemctl disable --now %s` on every node",
+                          s->id, starter, starter);
+    return DRIVER_DONE;
+}

@@ -1,0 +1,12 @@
+/* Which units cannot be kept to one node, and why. */
+#ifndef HOLDFAST_RESOURCES_SYSTEMD_REFUSAL_H
+#define HOLDFAST_RESOURCES_SYSTEMD_REFUSAL_H
+
+#include "resources/driver/driver.h"
+#include "resources/types/systemd/service.h"
+
+/* Return DRIVER_DONE if the unit may be started or taken over; otherwise say why not. Changes
+ * nothing. */
+enum driver_outcome refusal_check(struct driver *d, struct manager *m, const struct service *s);
+
+#endif

@@ -1,0 +1,165 @@
+#include "resources/types/systemd/service.h"
+
+#include <errno.h>
+#include <signal.h>
+#include <stddef.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define AT(member) offsetof(struct service, member)
+#define COMMANDS "a(sasbttttuii)"
+
+static const struct field {
+    const char *name, *signature;
+    size_t offset;
+} fields[] = {
+    {"Id", "s", AT(id)},
+    {"LoadState", "s", AT(load_state)},
+    {"ActiveState", "s", AT(active_state)},
+    {"SubState", "s", AT(sub_state)},
+    {"UnitFileState", "s", AT(unit_file_state)},
+    {"Result", "s", AT(result)},
+    {"Type", "s", AT(type)},
+    {"Slice", "s", AT(slice)},
+    {"ControlGroup", "s", AT(control_group)},
+    {"StandardInput", "s", AT(standard_input)},
+    {"PAMName", "s", AT(pam_name)},
+    {"DropInPaths", "as", AT(drop_in_paths)},
+    {"ConsistsOf", "as", AT(consists_of)},
+    {"TriggeredBy", "as", AT(triggered_by)},
+    {"WantedBy", "as", AT(wanted_by)},
+    {"RequiredBy", "as", AT(required_by)},
+    {"Job", "(uo)", AT(job)},
+    {"MainPID", "u", AT(main_pid)},
+    {"ExecMainCode", "i", AT(main_code)},
+    {"ExecMainStatus", "i", AT(main_status)},
+    {"InactiveExitTimestampMonotonic", "t", AT(inactive_exit_us)},
+    {"ActiveEnterTimestampMonotonic", "t", AT(active_enter_us)},
+    {"RemainAfterExit", "b", AT(remain_after_exit)},
+    {"NeedDaemonReload", "b", AT(need_daemon_reload)},
+    {"ExecStop", COMMANDS, AT(has_stop_command)},
+    {"ExecStopPost", COMMANDS, AT(has_stop_command)},
+    {NULL, NULL, 0},
+};
+
+static int read_texts(sd_bus_message *reply, struct arena *a, const char ***ret)
+{
+    char **texts = NULL;
+    size_t count = 0;
+    int rc = sd_bus_message_read_strv(reply, &texts);
+
+    while (texts != NULL && texts[count] != NULL)
+        count++;
+    *ret = arena_alloc(a, (count + 1) * sizeof **ret);
+    for (size_t i = 0; i < count; i++) {
+        (*ret)[i] = arena_printf(a, "%s", texts[i]);
+        free(texts[i]);
+    }
+    free(texts);
+    return rc;
+}
+
+/* Set *any if the list of commands is not empty. */
+static int read_commands(sd_bus_message *reply, bool *any)
+{
+    int rc = sd_bus_message_enter_container(reply, 'a', &COMMANDS[1]);
+
+    while (rc >= 0 && sd_bus_message_at_end(reply, false) == 0) {
+        *any = true;
+        rc = sd_bus_message_skip(reply, &COMMANDS[1]);
+    }
+    return rc < 0 ? rc : sd_bus_message_exit_container(reply);
+}
+
+static int read_value(sd_bus_message *reply, const char *signature, struct arena *a, void *to)
+{
+    const char *text = "";
+    int rc;
+
+    if (strcmp(signature, "as") == 0)
+        return read_texts(reply, a, to);
+    if (strcmp(signature, COMMANDS) == 0)
+        return read_commands(reply, to);
+    if (strcmp(signature, "s") != 0) /* A number; of a job, its path is passed over. */
+        return sd_bus_message_read(reply, signature, to, NULL);
+    rc = sd_bus_message_read(reply, "s", &text);
+    *(const char **)to = arena_printf(a, "%s", text);
+    return rc;
+}
+
+static int read_property(sd_bus_message *reply, struct arena *a, struct service *s)
+{
+    const struct field *f = fields;
+    const char *name;
+    int rc = sd_bus_message_read(reply, "s", &name);
+
+    if (rc < 0)
+        return rc;
+    while (f->name != NULL && strcmp(f->name, name) != 0)
+        f++;
+    /* Other kinds of units have properties of the same name and another type. */
+    if (f->name == NULL || sd_bus_message_enter_container(reply, 'v', f->signature) < 0)
+        return sd_bus_message_skip(reply, "v");
+    rc = read_value(reply, f->signature, a, (char *)s + f->offset);
+    return rc < 0 ? rc : sd_bus_message_exit_container(reply);
+}
+
+static void service_init(struct service *s, struct arena *a)
+{
+    *s = (struct service){0};
+    for (const struct field *f = fields; f->name != NULL; f++) {
+        void *member = (char *)s + f->offset;
+
+        if (strcmp(f->signature, "s") == 0)
+            *(const char **)member = "";
+        else if (strcmp(f->signature, "as") == 0)
+            *(const char ***)member = arena_alloc(a, sizeof(const char *));
+    }
+}
+
+/* One call reads all properties, so they belong to the same moment. */
+int service_read(struct manager *m, const char *name, struct arena *a, struct service *ret)
+{
+    sd_bus_message *reply = NULL;
+    char *path = NULL;
+    int rc = sd_bus_path_encode(MANAGER_PATH "/unit", name, &path);
+
+    service_init(ret, a);
+    if (rc >= 0)
+        rc = manager_call(m, path, MANAGER_PROPERTIES, "GetAll", &reply, "s", "");
+    if (rc >= 0)
+        rc = sd_bus_message_enter_container(reply, 'a', "{sv}");
+    while (rc >= 0 && (rc = sd_bus_message_enter_container(reply, 'e', "sv")) > 0) {
+        rc = read_property(reply, a, ret);
+        if (rc >= 0)
+            rc = sd_bus_message_exit_container(reply);
+    }
+    sd_bus_message_unref(reply);
+    free(path);
+    return rc;
+}
+
+bool service_is_up(const struct service *s)
+{
+    return strcmp(s->active_state, "active") == 0 || strcmp(s->active_state, "reloading") == 0 ||
+           strcmp(s->active_state, "refreshing") == 0;
+}
+
+bool service_is_down(const struct service *s)
+{
+    return strcmp(s->active_state, "inactive") == 0 || strcmp(s->active_state, "failed") == 0;
+}
+
+bool service_needs_undo(const struct service *s)
+{
+    return s->remain_after_exit && s->has_stop_command;
+}
+
+const char *service_describe_end(const struct service *s, struct arena *a)
+{
+    if (s->main_code == 0 || s->main_status == 0)
+        return arena_printf(a, "result %s", s->result);
+    return arena_printf(a, "result %s; its main process %s %d", s->result,
+                        s->main_code == CLD_EXITED ? "exited with status" : "was killed by signal",
+                        (int)s->main_status);
+}

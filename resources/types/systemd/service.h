@@ -1,0 +1,33 @@
+/* What systemd says about a unit at one moment. */
+#ifndef HOLDFAST_RESOURCES_SYSTEMD_SERVICE_H
+#define HOLDFAST_RESOURCES_SYSTEMD_SERVICE_H
+
+#include "base/value.h"
+#include "resources/types/systemd/manager.h"
+
+/* Members are named after systemd's properties. No text or list is NULL; lists end with NULL. */
+struct service {
+    const char *id; /* Its real name, also if it was asked for by an alias. */
+    const char *load_state, *active_state, *sub_state, *unit_file_state, *result;
+    const char *type, *slice, *control_group, *standard_input, *pam_name;
+    const char **drop_in_paths, **consists_of, **triggered_by, **wanted_by, **required_by;
+    uint32_t job; /* 0: none. */
+    uint32_t main_pid;
+    int32_t main_code, main_status; /* As si_code and si_status of waitid(2). */
+    uint64_t inactive_exit_us, active_enter_us;
+    int remain_after_exit, need_daemon_reload;
+    bool has_stop_command; /* ExecStop or ExecStopPost. */
+};
+
+/* Read the unit `name`; texts are in `a`. Returns as manager_call(). A unit that does not exist is
+ * no error: see `load_state`. */
+int service_read(struct manager *m, const char *name, struct arena *a, struct service *ret);
+
+bool service_is_up(const struct service *s);   /* Active, or reloading. */
+bool service_is_down(const struct service *s); /* Inactive, or failed. */
+/* Return whether the unit is active without a process, until a command undoes its start. */
+bool service_needs_undo(const struct service *s);
+/* Describe its end, such as "result exit-code; its main process exited with status 3". */
+const char *service_describe_end(const struct service *s, struct arena *a);
+
+#endif

@@ -1,0 +1,23 @@
+/* Describes the type "Generic Service". */
+#include "resources/types/describe.h"
+
+static const struct type_property properties[] = {
+    TEXT("ServiceName", "", "the service unit, such as nginx or postgresql@15-main.service",
+         .required = true),
+    NUMBER("StartTimeout", 100000, UINT32_MAX, "time for systemd to start it", MS, .min = 1),
+    NUMBER("StopTimeout", 100000, UINT32_MAX,
+           "time for systemd to stop it; then all its processes are killed", MS, .min = 1),
+};
+
+const struct type systemd_type = {
+    .name = "Generic Service",
+    .alias = "systemd",
+    .description = "has systemd start and stop a service unit",
+    .looks_alive_ms = 5000,
+    .is_alive_ms = 60000,
+    .properties = properties,
+    .property_count = COUNT(properties),
+    .driver = "systemd",
+    .shorthand = "systemd:",
+    .shorthand_property = "ServiceName",
+};

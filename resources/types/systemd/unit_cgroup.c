@@ -1,0 +1,94 @@
+#include "resources/types/systemd/unit_cgroup.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+/* Find the line of a file that begins with `prefix`, and get its rest; NULL if there is none. */
+static char *line_after(const char *path, const char *prefix, struct arena *a)
+{
+    FILE *file = fopen(path, "re");
+    char line[HOLD_PATH_BYTES], *rest = NULL;
+    size_t len = strlen(prefix);
+
+    while (file != NULL && rest == NULL && fgets(line, sizeof line, file) != NULL)
+        if (strncmp(line, prefix, len) == 0)
+            rest = arena_strndup(a, line + len, strcspn(line + len, "\n"));
+    if (file != NULL)
+        fclose(file);
+    return rest;
+}
+
+/* Get the cgroup of the root slice: systemd itself runs in init.scope just below it. */
+static const char *root_slice(struct arena *a)
+{
+    char *own = line_after("/proc/1/cgroup", "0::", a);
+    char *last = own != NULL ? strrchr(own, '/') : NULL;
+
+    if (last == NULL)
+        return "";
+    *last = '\0';
+    return own;
+}
+
+/* Get where version 2 is mounted, alone or beside version 1; NULL if it cannot kill. */
+static const char *mount_point(const char *root, struct arena *a)
+{
+    static const char *const places[] = {"/sys/fs/cgroup", "/sys/fs/cgroup/unified"};
+
+    for (size_t i = 0; i < sizeof places / sizeof places[0]; i++)
+        if (access(arena_printf(a, "%s%s/init.scope/cgroup.kill", places[i], root), W_OK) == 0)
+            return places[i];
+    return NULL;
+}
+
+/* Append a unit's folder. systemd puts "_" before a name that might be one of the kernel's. */
+static const char *below(const char *path, const char *unit, struct arena *a)
+{
+    static const char controllers[] = " cpu cpuacct cpuset io blkio memory devices pids "
+                                      "bpf-firewall bpf-devices bpf-foreign bpf-socket-bind "
+                                      "bpf-restrict-network-interfaces ";
+    const char *stem = arena_printf(a, " %.*s ", (int)(strrchr(unit, '.') - unit), unit);
+    bool escaped = unit[0] == '_' || unit[0] == '.' || strncmp(unit, "cgroup.", 7) == 0 ||
+                   strstr(controllers, stem) != NULL;
+
+    return arena_printf(a, "%s/%s%s", path, escaped ? "_" : "", unit);
+}
+
+/* The slice a-b.slice lies in a.slice, and that in the root slice, -.slice. */
+static const char *predict(const char *root, const struct service *s, struct arena *a)
+{
+    const char *path = root, *slice = s->slice;
+
+    if (slice[0] != '\0' && slice[0] != '-') {
+        for (const char *dash = strchr(slice, '-'); dash != NULL; dash = strchr(dash + 1, '-'))
+            path = below(path, arena_printf(a, "%.*s.slice", (int)(dash - slice), slice), a);
+        path = below(path, slice, a);
+    }
+    return below(path, s->id, a);
+}
+
+bool unit_cgroup_hold(struct driver *d, const struct service *s)
+{
+    struct hold hold = {.kind = HOLD_CGROUP};
+    const char *root = root_slice(&d->call), *top = mount_point(root, &d->call);
+    const char *path = s->control_group[0] != '\0' ? s->control_group : predict(root, s, &d->call);
+
+    errno = top == NULL ? ENOTSUP : ENAMETOOLONG;
+    return top != NULL &&
+           snprintf(hold.path, sizeof hold.path, "%s%s", top, path) < (int)sizeof hold.path &&
+           holds_take(d->holds, &hold);
+}
+
+bool unit_cgroup_is_empty(struct driver *d)
+{
+    struct hold hold;
+    const char *path, *populated;
+
+    if (!holds_find(d->holds, HOLD_CGROUP, &hold))
+        return true;
+    path = arena_printf(&d->call, "%s/cgroup.events", hold.path);
+    populated = line_after(path, "populated ", &d->call);
+    return populated != NULL ? strcmp(populated, "0") == 0 : access(path, F_OK) != 0;
+}

@@ -1,0 +1,278 @@
+"""Generic Service: units of the test's own, and Debian's nginx."""
+import contextlib
+import itertools
+import os
+import re
+import signal
+
+import pytest
+from hosts import TOP, cluster, wait_for
+
+numbers = itertools.count(1000)
+PLAIN = "ExecStart=/bin/sleep 8NUMBER\nRestart=always\nRestartSec=0\n"
+ONESHOT = """Type=oneshot
+RemainAfterExit=yes
+ExecStart=/bin/touch /tmp/NAME.up
+ExecStop=/bin/rm /tmp/NAME.up
+"""
+# Its start goes on only when the test lets it.
+SLOW = "ExecStartPre=/bin/sh -c 'touch /tmp/NAME.began; read x </tmp/NAME.go'\n"
+
+
+class Unit:
+    """A unit, and a resource for it in a group of its own."""
+
+    def __init__(self, node, text=PLAIN, *properties, file="NAME.service", given="NAME"):
+        self.node = node
+        self.number = next(numbers)
+        self.name = f"u{self.number}"
+        self.unit = self.fill(given)
+        node.write(self.fill(f"/etc/systemd/system/{file}"), self.fill(f"[Service]\n{text}"))
+        self.sh(f"mkfifo /tmp/NAME.go; holdfast group create gNAME; holdfast resource create "
+                f"gNAME/NAME --type systemd ServiceName='{given}' RestartAction=0 "
+                + " ".join(properties))
+
+    def fill(self, text):
+        return text.replace("NAME", self.name).replace("NUMBER", str(self.number))
+
+    def sh(self, script):
+        return self.node.sh(self.fill(script))
+
+    def file(self, ending):
+        return self.node.path(f"/tmp/{self.name}.{ending}")
+
+    def pids(self):
+        return self.node.pids(f"^/bin/sleep 8{self.number}$")
+
+    def online(self):
+        self.sh("holdfast resource online NAME --wait")
+        return self.wait("Online")
+
+    def wait(self, state):
+        """Gives all that is shown about the resource, as one text."""
+        return str(self.node.wait("resource", self.name, state))
+
+    def refusal(self):
+        self.sh("holdfast resource online NAME")
+        return self.wait("Failed")
+
+    def settles(self):
+        """Waits until systemd has nothing left to do for it, and gives its state."""
+        def state():
+            shown = self.sh(f"systemctl show -p ActiveState -p Job --value {self.unit}")
+            return shown if shown in ("active", "inactive", "failed") else None
+        return wait_for(state, "the unit has settled")
+
+
+@contextlib.contextmanager
+def systemd_hangs(node):
+    os.kill(node.machine.pid, signal.SIGSTOP)
+    try:
+        yield
+    finally:
+        os.kill(node.machine.pid, signal.SIGCONT)
+
+
+@pytest.fixture(scope="module")
+def node():
+    with cluster(1) as (n1,):
+        yield n1
+
+
+def test_only_the_cluster_starts_it_and_its_stop_leaves_nothing(node):
+    u = Unit(node, "ExecStart=/bin/sh -c '/bin/sleep 8NUMBER & exec /bin/sleep 8NUMBER'\n"
+                   "KillMode=process\nExecStop=/bin/touch /tmp/NAME.stopped\n")
+    u.online()
+    wait_for(lambda: len(u.pids()) == 2, "both run")
+    u.sh("holdfast resource offline NAME --wait")
+    assert u.file("stopped").exists() and not u.pids()
+    assert "Assertion failed" in u.sh("! systemctl start NAME 2>&1")
+    u.online()
+    assert "reload" not in u.sh("holdfast resource logs NAME")
+
+
+def test_a_failure_is_told_at_once_with_its_status(node):
+    u = Unit(node, "ExecStart=/bin/sh -c 'read x </tmp/NAME.go; exit 3'\nRestart=always\n",
+             "LooksAlivePollInterval=1h", "IsAlivePollInterval=1h")
+    u.online()
+    u.sh("echo >/tmp/NAME.go")
+    assert "result exit-code; its main process exited with status 3" in u.wait("Failed")
+    assert u.settles() == "failed"
+
+
+def test_a_restart_by_hand_is_a_failure_after_an_orderly_stop(node):
+    u = Unit(node, PLAIN + "ExecStop=/bin/sh -c 'sleep 0.2; touch /tmp/NAME.stopped'\n")
+    u.online()
+    u.sh("! systemctl restart NAME")
+    assert "outside of the cluster" in u.wait("Failed")
+    assert u.file("stopped").exists() and not u.pids()
+
+
+def test_it_is_taken_over_by_an_alias_and_only_once(node):
+    u = Unit(node, given="NAME-alias")
+    u.sh("ln -s NAME.service /etc/systemd/system/NAME-alias.service; systemctl start NAME")
+    pids = wait_for(u.pids, "it runs")
+    assert "taken over" in u.online()
+    assert "another resource" in Unit(node, given=u.name).refusal()
+    assert u.pids() == pids
+    u.sh("holdfast resource fail NAME")
+    u.wait("Failed")
+    assert u.settles() == "failed" and not u.pids()
+
+
+def test_it_outlives_a_new_systemd_and_a_new_driver(node):
+    u = Unit(node, ONESHOT, "TerminateBudget=5s", "LooksAlivePollInterval=1h")
+    u.online()
+    u.sh("pkill -KILL -f 'drivers/systemd serve NAME$'; systemctl daemon-reexec")
+    u.wait("Online")
+    assert u.file("up").exists()
+    u.sh("systemctl stop NAME")
+    assert "outside of the cluster" in u.wait("Failed")
+
+
+def test_while_systemd_hangs_units_run_on_fail_and_are_ended(node):
+    ended, dying = Unit(node, PLAIN, "LooksAlivePollInterval=100"), Unit(node)
+    stopped = Unit(node, PLAIN, "StopTimeout=200")
+    for u in ended, dying, stopped:
+        u.online()
+    pid = wait_for(dying.pids, "it runs")[0]
+    with systemd_hangs(node):
+        node.sh(f"kill -KILL {pid}")
+        stopped.sh("holdfast resource offline NAME --wait")
+        assert "killed: systemd does not answer" in stopped.wait("Offline") and not stopped.pids()
+        assert "no process left" in dying.wait("Failed")
+        wait_for(lambda: "does not answer" in ended.sh("holdfast resource logs NAME"), "it is seen")
+        ended.wait("Online")
+        ended.sh("holdfast resource fail NAME")
+        ended.wait("Failed")
+        assert not ended.pids()
+    assert ended.settles() == "failed" and not ended.pids()
+
+
+def test_a_start_job_that_waits_cannot_run_after_the_end(node):
+    first = Unit(node, SLOW + PLAIN)
+    u = Unit(node, f"{PLAIN}[Unit]\nWants={first.name}.service\nAfter={first.name}.service\n")
+    u.sh("holdfast resource online NAME")
+    wait_for(first.file("began").exists, "the job waits")
+    u.sh("holdfast resource fail NAME")
+    u.wait("Failed")
+    first.sh("echo >/tmp/NAME.go")
+    assert u.settles() == "inactive" and not u.pids()
+
+
+def test_a_start_that_systemd_has_left_half_done_cannot_go_on(node):
+    u = Unit(node, SLOW + PLAIN)
+    u.sh("holdfast resource online NAME")
+    wait_for(u.file("began").exists, "it has begun")
+    with systemd_hangs(node):
+        u.sh("echo >/tmp/NAME.go")
+        wait_for(lambda: not node.pids(u.fill("NAME.began")), "its first command has succeeded")
+        u.sh("holdfast resource fail NAME")
+        u.wait("Failed")
+    wait_for(lambda: u.settles() == "failed", "its second command has failed")
+    assert not u.pids()
+
+
+@pytest.mark.parametrize("file, given, more", [("NAME-a@.service", r"NAME-a@b\x2dc", ""),
+                                               ("cpu.service", "cpu", "Slice=io-b.slice\n")])
+def test_its_cgroup_is_known_before_it_starts(node, file, given, more):
+    u = Unit(node, f"ExecStartPre=/bin/sleep 8NUMBER\nExecStart=/bin/true\n{more}",
+             file=file, given=given)
+    u.sh("holdfast resource online NAME")
+    wait_for(u.pids, "it has begun")
+    u.sh("holdfast resource fail NAME")
+    u.wait("Failed")
+    assert not u.pids()
+
+
+def test_a_unit_without_processes_is_undone_before_it_counts_as_ended(node):
+    u = Unit(node, ONESHOT, "TerminateBudget=5s")
+    u.online()
+    u.sh("holdfast resource fail NAME")
+    u.wait("Failed")
+    assert not u.file("up").exists()
+    u.online()
+    u.sh("rm /tmp/NAME.up; holdfast resource offline NAME")  # Its ExecStop fails now.
+    wait_for(lambda: u.sh("holdfast resource logs NAME").count("reset-failed") >= 3, "it insists")
+    assert node.ask("resource", "show", u.name)["state"] not in ("Failed", "Offline")
+    u.sh("systemctl reset-failed NAME")
+    u.wait("Failed")
+
+
+@pytest.mark.parametrize("text, given, reason", [
+    (PLAIN, "NAME-missing", "has no unit"),
+    (PLAIN, "NAME@", "correct ServiceName"),
+    (PLAIN, "../NAME", "correct ServiceName"),
+    (PLAIN, "basic.target", "is no service"),
+    (PLAIN, "holdfastd", "is Holdfast itself"),
+    (PLAIN + "PAMName=login", "NAME", "PAMName"),
+    (PLAIN + "StandardInputText=a", "NAME", "StandardInput"),
+    (ONESHOT, "NAME", "TerminateBudget"),
+    ("Type=oneshot\nExecStart=/bin/true", "NAME", "RemainAfterExit"),
+    ("Type=exec\nExecStart=/missing", "NAME", "exited with status 203"),
+    (PLAIN + "[Unit]\nConditionPathExists=/missing", "NAME", "conditions"),
+])
+def test_what_cannot_run_says_why(node, text, given, reason):
+    assert reason in Unit(node, text, given=given).refusal()
+
+
+def test_what_would_start_at_boot_is_refused(node):
+    u = Unit(node, PLAIN + "[Install]\nWantedBy=multi-user.target\n")
+    u.sh("systemctl enable NAME")
+    assert u.fill("disable --now NAME.service") in u.refusal()
+    u = Unit(node)
+    node.write(u.fill("/etc/systemd/system/NAME.socket"),
+               "[Socket]\nListenStream=/run/%n\n[Install]\nWantedBy=sockets.target\n")
+    u.sh("systemctl enable --now NAME.socket")
+    assert u.fill("disable --now NAME.socket") in u.refusal()
+
+
+def test_it_ends_when_the_monitor_is_killed_or_the_guardian_too(node):
+    u = Unit(node)
+    u.online()
+    pids = wait_for(u.pids, "it runs")
+    with systemd_hangs(node):
+        node.sh("pkill -KILL -f '^[^ ]*holdfast-monito[r]'")
+        wait_for(lambda: u.pids() != pids, "it is killed")
+    wait_for(lambda: u.pids() not in ([], pids), "the next monitor starts it", 60)
+    u.wait("Online")
+    pids = u.pids()
+    everybody = " ".join(str(pid) for pid in node.pids("holdfast-monitor|hf-guardian|drivers/"))
+    node.sh(f"kill -STOP {everybody}; kill -KILL {everybody}")
+    wait_for(lambda: u.pids() != pids, "the next monitor kills it")
+
+
+@pytest.mark.skipif(not os.path.exists("/lib/systemd/system/nginx.service"),
+                    reason="nginx is not installed")
+def test_nginx_of_the_page_moves_at_a_shutdown_and_ends_with_the_lease():
+    page = (TOP / "docs/types/systemd.md").read_text()
+    disable, create, release, guard = re.findall(r"(?:^    .*\n)+", page, re.MULTILINE)[:4]
+
+    def owner(asked):
+        shown = asked.wait("group", "web", "Online")
+        return next(n for n in nodes if n.name == shown["owner"])
+
+    with cluster(3, lease_ms=3000) as nodes:
+        for n in nodes:
+            n.sh(disable + guard + "! systemctl start nginx")
+            n.write("/etc/systemd/system/nginx.service.d/witness.conf", "[Service]\nExecStopPost="
+                    "/bin/sh -c 'holdfast resource show nginx >/shared/%H.stop'\n")
+            n.sh("systemctl daemon-reload")
+        nodes[0].sh(create)
+        first = owner(nodes[0])
+        others = [n for n in nodes if n is not first]
+        first.sh("systemctl reload nginx")
+        first.machine.reboot()
+        assert "OfflinePending" in others[0].path(f"/shared/{first.name}.stop").read_text()
+        first.start()
+        first.wait("node", first.name, "Up")
+
+        second = owner(first)
+        assert second.pids("^nginx: master")
+        with systemd_hangs(second):
+            second.cut()
+            wait_for(lambda: any(n.pids("^nginx: master") for n in nodes if n is not second),
+                     "it runs elsewhere", 60)
+            assert not second.pids("^nginx: ")
+        second.sh(release)
+        assert not second.pids("^nginx: ")
