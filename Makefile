@@ -348,6 +348,7 @@ help:
 	@echo "make bench-groupmgr  what decisions cost with 8,000 groups on 64 nodes"
 	@echo "make upgrade    nodes of the last release beside today's"
 	@echo "make bench-sizes  a cluster of 8,192 groups and 65,536 resources: no lease lost, no group Failed"
+	@echo "make bench-processes  1,000 processes on one node: running in 10 s, idle at 3 % of a core"
 	@echo "make bench-ending  how long hundreds of services take to be gone"
 	@echo "make deb        three Debian packages, in build/deb"
 	@echo "make install    to PREFIX=/usr/local; make uninstall takes it away again"
@@ -412,6 +413,13 @@ bench-sizes:
 	@scripts/bench-sizes $(ARGS)
 	@HOLDFAST_TEST_MODE=release HOLDFAST_TEST_STATE_MB=256 /usr/bin/python3 -m pytest -q \
 	    -p no:cacheprovider -k fits_into tests/cluster/test_large_state.py
+
+# `make bench-processes`: a thousand processes on one node, their start and idle cost, checked.
+.PHONY: bench-processes
+bench-processes:
+	@scripts/deps --tests
+	@$(MAKE) --no-print-directory MODE=release build
+	@scripts/bench-processes $(ARGS)
 
 # `make bench-ending`: how long hundreds of services take to be gone (resources/monitor/lease.h).
 .PHONY: bench-ending

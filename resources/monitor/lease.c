@@ -73,7 +73,7 @@ static void lease_share(struct lease *l)
 {
     uint64_t at_ms = l->end_ms > l->missed_ms ? l->end_ms - l->missed_ms : 1;
 
-    atomic_store(&l->shared->at_ms, l->end_ms == 0 ? 0 : at_ms);
+    lease_end_set(l->shared, l->end_ms == 0 ? 0 : at_ms);
 }
 
 /* Compute the end of the lease from its deadline and the number of running services. Once the lease

@@ -65,6 +65,7 @@ static void hear(struct guardian *g, const struct guardian_message *m)
     pace_end(&g->all->pace, &g->turn);
     switch (m->news) {
     case GUARDIAN_STARTED:
+        guardian_assign(g);
         if (g->events->started != NULL)
             g->events->started(m->value, g->data);
         return;
@@ -278,7 +279,7 @@ static void guardian_send(struct guardian *g, const struct guardian_request *r)
         log_warn("guardian", "guardian %d does not read its orders: one was lost", (int)g->pid);
 }
 
-static void guardian_say(struct guardian *g, enum guardian_order order, int command)
+void guardian_say(struct guardian *g, enum guardian_order order, int command)
 {
     guardian_send(g, &(struct guardian_request){.order = (int32_t)order, .command = command});
 }
@@ -313,11 +314,13 @@ void guardian_stop(struct guardian *g, bool terminate)
 void guardian_kill(struct guardian *g)
 {
     guardian_say(g, GUARDIAN_KILL, 0);
+    guardian_discharge(g);
 }
 
 void guardian_kill_at_once(struct guardian *g)
 {
     guardian_say(g, GUARDIAN_KILL_AT_ONCE, 0);
+    guardian_discharge(g);
 }
 
 void guardians_kill(struct guardians *gs)
@@ -385,7 +388,9 @@ uint32_t guardians_open(uv_loop_t *loop, int lock_fd, const struct lease_end *de
     gs->loop = loop;
     gs->lock_fd = lock_fd;
     gs->deadline = deadline;
-    gs->open_handles = 3;
+    gs->open_handles = 4;
+    uv_timer_init(loop, &gs->relief);
+    gs->relief.data = gs;
     uv_timer_init(loop, &gs->sweep);
     gs->sweep.data = gs;
     pace_init(&gs->pace, loop, STARTS_MAX, START_PATIENCE_MS, guardian_on_turn);
@@ -410,6 +415,7 @@ void guardians_close(struct guardians *gs)
     assert(gs->first == NULL);
     pid_namespace_close(gs->space);
     uv_close((uv_handle_t *)&gs->sweep, guardians_on_closed);
+    uv_close((uv_handle_t *)&gs->relief, guardians_on_closed);
     pace_close(&gs->pace, guardians_on_closed, gs);
     uv_close((uv_handle_t *)&gs->child, guardians_on_closed);
 }

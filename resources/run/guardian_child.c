@@ -11,6 +11,7 @@
 #include "base/clock.h"
 #include "resources/run/cgroup.h"
 #include "resources/run/holds.h"
+#include "resources/run/lease_end.h"
 #include "resources/run/pid_namespace.h"
 #include "resources/run/realtime.h"
 #include "resources/run/self.h"
@@ -66,6 +67,10 @@ static void obey(struct warden *w, const struct guardian_request *r)
         return;
     case GUARDIAN_SET_UNDO:
         w->undo_limit_ms = r->undo_ms;
+        return;
+    case GUARDIAN_REST:
+    case GUARDIAN_LOOK_OUT:
+        w->rests = r->order == GUARDIAN_REST;
         return;
     case GUARDIAN_KILL_AT_ONCE:
         w->killing = w->at_once = true;
@@ -125,11 +130,11 @@ static void serve(struct warden *w)
             {.fd = w->signals, .events = POLLIN},
             {.fd = w->exec, .events = POLLIN},
             {.fd = w->timer, .events = POLLIN},
+            {.fd = warden_watch_lease(w), .events = POLLIN},
         };
         uint64_t times;
 
-        warden_arm_timer(w);
-        if (poll(fds, 4, warden_patience_ms(w)) < 0 && errno != EINTR)
+        if (poll(fds, sizeof fds / sizeof fds[0], warden_patience_ms(w)) < 0 && errno != EINTR)
             break;
         /* Check the lease before anything else: the guardian may have been frozen for longer than
          * the lease, and then its service must not run a moment longer. */
@@ -226,6 +231,24 @@ static void begin(struct warden *w)
     }
 }
 
+static void close_inherited(const struct guardian_plan *plan, const struct guardian_birth *b)
+{
+    int keep[] = {
+        -1,
+        -1,
+        b->link_fd,
+        b->lock_fd,
+        b->deadline != NULL ? b->deadline->alarm : -1,
+        plan->driver != NULL ? plan->driver->link_fd : -1,
+        plan->driver != NULL ? plan->driver->holds_fd : -1,
+    };
+
+    _Static_assert(PID_NAMESPACE_FDS == 2, "the first places are the namespace's");
+    if (b->space != NULL)
+        pid_namespace_fds(b->space, keep);
+    self_close_all_but(keep, sizeof keep / sizeof keep[0]);
+}
+
 _Noreturn void guardian_live(const struct guardian_plan *plan, const struct guardian_birth *b)
 {
     struct warden w = {.plan = plan,
@@ -236,15 +259,8 @@ _Noreturn void guardian_live(const struct guardian_plan *plan, const struct guar
                        .timer = -1,
                        .undo_limit_ms = plan->undo_ms,
                        .exec = -1};
-    int keep[4 + PID_NAMESPACE_FDS] = {b->link_fd, b->lock_fd, -1, -1, -1, -1};
 
-    if (plan->driver != NULL) {
-        keep[2] = plan->driver->link_fd;
-        keep[3] = plan->driver->holds_fd;
-    }
-    if (b->space != NULL)
-        pid_namespace_fds(b->space, keep + 4);
-    self_close_all_but(keep, sizeof keep / sizeof keep[0]);
+    close_inherited(plan, b);
     setsid();
     self_rename("hf-guardian", plan->name);
     prctl(PR_SET_CHILD_SUBREAPER, 1);

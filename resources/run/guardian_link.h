@@ -15,6 +15,8 @@ enum guardian_order {
     GUARDIAN_KILL_AT_ONCE,
     GUARDIAN_SET_UNDO, /* Replace the plan's undo_ms. */
     GUARDIAN_KILL_DRIVER,
+    GUARDIAN_REST,     /* Rely on the alarm (lease_end.h). A guardian begins as a lookout. */
+    GUARDIAN_LOOK_OUT, /* Be a lookout again. */
 };
 
 struct guardian_request {

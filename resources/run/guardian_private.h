@@ -6,6 +6,9 @@
 #include "resources/run/pace.h"
 #include "resources/run/tree.h"
 
+/* A guardian's part in watching for the end of the lease (lease_end.h). */
+enum guardian_duty { DUTY_NOT_YET, DUTY_LOOKS_OUT, DUTY_RESTS, DUTY_OVER };
+
 struct guardian {
     struct turn turn; /* Must be the first member. Held from the fork until the command runs. */
     struct guardians *all;
@@ -17,6 +20,7 @@ struct guardian {
     pid_t pid;                 /* 0: not forked. */
     int fd;
     uv_poll_t poll;
+    enum guardian_duty duty;
     bool said_gone; /* The guardian has reported that nothing of its service is left. */
     bool lost;      /* The guardian was killed; the monitor has to end its orphans. */
     bool ended;     /* gone() has been called. */
@@ -32,6 +36,8 @@ struct guardians {
     struct pid_namespace *space;      /* NULL: none; if `dir` is set, the next start opens one. */
     uv_signal_t child;
     uv_timer_t sweep;
+    uv_timer_t relief; /* Replaces lookouts. */
+    unsigned lookouts;
     struct pace pace;
     struct guardian *first;
     unsigned count; /* See guardians_count(). */
@@ -43,6 +49,14 @@ struct guardians {
 
 /* Handle one message of a guardian. Returns false if no message was waiting. */
 bool guardian_hear_one(struct guardian *g);
+void guardian_say(struct guardian *g, enum guardian_order order, int command);
+
+/* guardian_lookouts.c */
+
+/* Let a guardian whose service has begun rest, if there are enough lookouts. */
+void guardian_assign(struct guardian *g);
+/* Stop counting on a guardian that is ending its service, or is dead. */
+void guardian_discharge(struct guardian *g);
 
 /* guardian_reap.c */
 

@@ -106,6 +106,7 @@ static void guardian_died(struct guardian *g, int status)
     while (guardian_hear_one(g))
         continue;
     pace_end(&g->all->pace, &g->turn);
+    guardian_discharge(g);
     if (g->said_gone) {
         guardian_end(g);
         return;

@@ -11,19 +11,39 @@
  * earlier this time is, compared with the daemon's deadline. A service with a budget
  * (TerminateBudget) may end later, by at most that budget.
  *
+ * A guardian with a timer of its own wakes up once per lease, only to find the lease renewed. With
+ * a thousand guardians that is most of what an idle node costs. So all share one timer, the alarm.
+ * The monitor moves it with each renewal, which wakes nobody. A guardian that rests waits only for
+ * the alarm; once that rings, the guardian goes by its own timer. Invariant: the alarm rings by
+ * `at_ms`, whenever the monitor is frozen, since it is the kernel that rings it.
+ *
+ * The kernel runs a timer on the CPU that has set it, and the monitor's CPU may stand still
+ * (realtime.h). Therefore a few guardians, the lookouts, never rest. They ring the alarm from their
+ * own CPU when the end is near.
+ *
  * The mapping survives fork(), not exec(). Any process, any thread. */
 #ifndef HOLDFAST_RESOURCES_LEASE_END_H
 #define HOLDFAST_RESOURCES_LEASE_END_H
 
 #include <stdatomic.h>
+#include <stdbool.h>
 #include <stdint.h>
 
 struct lease_end {
     _Atomic uint64_t at_ms; /* clock_boot_ms(); 0: not enforced. */
+    int alarm;              /* A timerfd that is never read: it stays readable while it rings. */
 };
 
 /* Map the memory. NULL with errno if there is none. At first no deadline is enforced. */
 struct lease_end *lease_end_new(void);
 void lease_end_free(struct lease_end *d);
+/* Move the end and the alarm. For the monitor only. */
+void lease_end_set(struct lease_end *d, uint64_t at_ms);
+/* Ring the alarm now. It rings until the next lease_end_set(). */
+void lease_end_ring(const struct lease_end *d);
+bool lease_end_rings(const struct lease_end *d);
+/* Set a timerfd of CLOCK_BOOTTIME to fire by `at_ms`, perhaps earlier (clock_timer_ms()); 0:
+ * never. */
+void lease_end_arm(int timer, uint64_t at_ms);
 
 #endif

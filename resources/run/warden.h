@@ -15,6 +15,7 @@ struct warden {
     int link, signals, log;
     int timer; /* -1: none. */
     uint64_t armed_ms;
+    bool rests; /* It is no lookout: lease_end.h. */
     int exec;   /* Pipe that tells whether the main process became the shell; -1: that is known. */
     pid_t main; /* 0 once it has ended. */
     pid_t main_group;
@@ -61,11 +62,11 @@ void warden_kill_everything(struct warden *w);
 
 /* warden_lease.c */
 
-/* Set the timer to the deadline. A renewal moves the deadline without a message. So once per lease
- * the timer fires for an outdated deadline, and is set again. The timer uses CLOCK_BOOTTIME, so it
- * fires at once when a suspended machine wakes up. It may also fire early (clock_timer_ms()), and
- * is then set again. */
-void warden_arm_timer(struct warden *w);
+/* Set the guardian's own timer, unless the alarm is enough. Returns the alarm, which the caller
+ * must wait for, too; -1 if it rings already. A renewal moves the deadline without a message, so
+ * the timer may fire for an outdated one. It uses CLOCK_BOOTTIME, and so fires at once when a
+ * suspended machine wakes up. */
+int warden_watch_lease(struct warden *w);
 bool warden_lease_is_over(const struct warden *w);
 /* True if the lease has ended before the service began, because the disk held up the guardian. A
  * budget is for ending a service, not for starting one. */

@@ -1,6 +1,4 @@
 /* Tells a guardian when the lease is over, without help from its monitor (lease_end.h). */
-#include <sys/timerfd.h>
-
 #include "base/clock.h"
 #include "resources/run/lease_end.h"
 #include "resources/run/warden.h"
@@ -13,6 +11,7 @@ enum {
     /* The guardian wakes up this long before the deadline, to check whether the deadline was moved
      * to an earlier time. That happens when more services run (lease.h). */
     LEASE_LOOK_MS = 250,
+    RING_MS = 10, /* A lookout rings the alarm when the end is this near. */
     /* If the monitor has not begun to stop a driven resource this long after the end of the lease,
      * it is frozen. The guardian then acts, so that the budget is left for the clean-up. */
     DRIVER_GRACE_MS = 100,
@@ -31,22 +30,32 @@ static uint64_t own_deadline(const struct warden *w)
     return at_ms == 0 ? 0 : at_ms + budget_ms + LEASE_GRACE_MS;
 }
 
-void warden_arm_timer(struct warden *w)
+int warden_watch_lease(struct warden *w)
 {
-    uint64_t at_ms = own_deadline(w);
-    struct itimerspec at = {0};
+    uint64_t end_ms, at_ms = 0;
+    bool rings;
 
-    if (w->timer < 0 || at_ms == w->armed_ms)
-        return;
-    w->armed_ms = at_ms;
-    if (at_ms != 0) {
-        if (at_ms > clock_boot_ms() + LEASE_LOOK_MS)
-            at_ms -= LEASE_LOOK_MS;
-        at_ms = clock_timer_ms(at_ms);
-        at.it_value.tv_sec = (time_t)(at_ms / 1000);
-        at.it_value.tv_nsec = (long)(at_ms % 1000 * 1000000);
+    if (w->timer < 0)
+        return -1;
+    /* Ask in this order: if the alarm is silent, the end that is read afterwards is covered. */
+    rings = lease_end_rings(w->deadline);
+    end_ms = atomic_load(&w->deadline->at_ms);
+    if (!rings && !w->rests && end_ms != 0 && clock_boot_ms() + RING_MS >= end_ms) {
+        lease_end_ring(w->deadline);
+        rings = true;
     }
-    timerfd_settime(w->timer, TFD_TIMER_ABSTIME, &at, NULL);
+    if (rings)
+        at_ms = own_deadline(w);
+    else if (!w->rests)
+        at_ms = end_ms;
+    /* No timer would wake this guardian if a lease that is not enforced began to be. */
+    if (rings && at_ms == 0)
+        at_ms = clock_boot_ms() + LEASE_LOOK_MS;
+    if (at_ms != w->armed_ms)
+        lease_end_arm(w->timer,
+                      at_ms > clock_boot_ms() + LEASE_LOOK_MS ? at_ms - LEASE_LOOK_MS : at_ms);
+    w->armed_ms = at_ms;
+    return rings ? -1 : w->deadline->alarm;
 }
 
 bool warden_lease_is_over(const struct warden *w)

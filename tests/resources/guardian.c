@@ -110,7 +110,7 @@ static void setup_with_deadline(struct world *w, uint64_t at_ms)
     struct lease_end *deadline = lease_end_new();
 
     cr_assert_not_null(deadline);
-    atomic_store(&deadline->at_ms, at_ms);
+    lease_end_set(deadline, at_ms);
     setup_with(w, deadline);
 }
 
@@ -473,7 +473,7 @@ Test(guardian, follows_a_deadline_that_is_moved_and_ends_at_the_last)
     /* Longer than any one of them lasts, with room for a busy machine in each. */
     for (unsigned i = 0; i < 4; i++) {
         last_ms = clock_boot_ms() + 2000;
-        atomic_store(&w.deadline->at_ms, last_ms);
+        lease_end_set(w.deadline, last_ms);
         usleep(700000);
         cr_assert_eq(kill(guardian_pid(w.guardian), 0), 0);
         uv_run(&w.loop, UV_RUN_NOWAIT);

@@ -521,6 +521,11 @@ void lease_end_free(struct lease_end *d)
     free(d);
 }
 
+void lease_end_set(struct lease_end *d, uint64_t at_ms)
+{
+    d->at_ms = at_ms;
+}
+
 char *cgroup_own(void)
 {
     return NULL;
