@@ -1,6 +1,7 @@
 """Generic Service: units of the test's own, and Debian's nginx."""
 import contextlib
 import itertools
+import json
 import os
 import re
 import signal
@@ -234,9 +235,9 @@ def test_it_ends_when_the_monitor_is_killed_or_the_guardian_too(node):
     with systemd_hangs(node):
         node.sh("pkill -KILL -f '^[^ ]*holdfast-monito[r]'")
         wait_for(lambda: u.pids() != pids, "it is killed")
-    wait_for(lambda: u.pids() not in ([], pids), "the next monitor starts it", 60)
-    u.wait("Online")
-    pids = u.pids()
+    u.wait("Failed")
+    u.online()
+    pids = wait_for(u.pids, "it runs again")
     everybody = " ".join(str(pid) for pid in node.pids("holdfast-monitor|hf-guardian|drivers/"))
     node.sh(f"kill -STOP {everybody}; kill -KILL {everybody}")
     wait_for(lambda: u.pids() != pids, "the next monitor kills it")
@@ -256,14 +257,17 @@ def test_nginx_of_the_page_moves_at_a_shutdown_and_ends_with_the_lease():
         for n in nodes:
             n.sh(disable + guard + "! systemctl start nginx")
             n.write("/etc/systemd/system/nginx.service.d/witness.conf", "[Service]\nExecStopPost="
-                    "/bin/sh -c 'holdfast resource show nginx >/shared/%H.stop'\n")
+                    "/bin/sh -c 'holdfast --json resource show user >/shared/%H'\n")
             n.sh("systemctl daemon-reload")
         nodes[0].sh(create)
+        # While this one stops, nginx is to stay; systemd by itself would not wait for that.
+        nodes[0].sh("holdfast resource create web/user --type dummy OfflineDelay=500;"
+                    "holdfast resource depend user --on nginx; holdfast group online web --wait")
         first = owner(nodes[0])
         others = [n for n in nodes if n is not first]
         first.sh("systemctl reload nginx")
         first.machine.reboot()
-        assert "OfflinePending" in others[0].path(f"/shared/{first.name}.stop").read_text()
+        assert json.loads(others[0].path(f"/shared/{first.name}").read_text())["state"] == "Offline"
         first.start()
         first.wait("node", first.name, "Up")
 
