@@ -1,0 +1,237 @@
+#include "resources/types/container/custody.h"
+
+#include <ctype.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <signal.h>
+#include <unistd.h>
+
+#include "base/error.h"
+#include "resources/run/cgroup.h"
+#include "resources/run/hold_process.h"
+#include "resources/types/container/engine.h"
+
+/* The C library of most images keeps two real-time signals for itself, and the engines count so. */
+enum { ENGINE_SIGRTMIN = 34, ENGINE_SIGRTMAX = 64 };
+enum { CLEAN_UP_MS = 30000 };
+
+static enum driver_outcome cannot_hold(void)
+{
+    return driver_fail(error_from_errno(errno), "cannot note its hold: %s", strerror(errno));
+}
+
+/* Copy `text` into the arena, and free it. */
+static const char *keep(char *text, struct arena *a)
+{
+    const char *copy = text != NULL ? arena_printf(a, "%s", text) : NULL;
+
+    free(text);
+    return copy;
+}
+
+static bool hold_path(struct driver *d, enum hold_kind kind, const char *path)
+{
+    struct hold hold = {.kind = kind};
+
+    errno = ENAMETOOLONG;
+    return snprintf(hold.path, sizeof hold.path, "%s", path) < (int)sizeof hold.path &&
+           holds_take(d->holds, &hold);
+}
+
+/* -------------------------------------------------------------------- permit */
+
+const char *custody_permit_path(struct driver *d)
+{
+    const char *holds = keep(holds_path(d->dir, d->id), &d->call);
+
+    return holds != NULL ? arena_printf(&d->call, "%s.permit", holds) : NULL;
+}
+
+enum driver_outcome custody_permit(struct driver *d)
+{
+    const char *path = custody_permit_path(d);
+    int fd;
+
+    if (path == NULL || !hold_path(d, HOLD_PERMIT, path))
+        return cannot_hold();
+    fd = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
+    if (fd < 0)
+        return cannot_hold();
+    close(fd);
+    return DRIVER_DONE;
+}
+
+static int open_permit(const struct driver *d, int flags)
+{
+    struct hold permit;
+
+    errno = ENOENT;
+    return holds_find(d->holds, HOLD_PERMIT, &permit) ? open(permit.path, flags | O_CLOEXEC) : -1;
+}
+
+/* Read "15", "TERM", "SIGTERM" or "SIGRTMIN+3". */
+static int signal_named(const char *name)
+{
+    if (isdigit((unsigned char)name[0]))
+        return (int)strtol(name, NULL, 10);
+    if (strncasecmp(name, "SIG", 3) == 0)
+        name += 3;
+    if (strncasecmp(name, "RTMIN", 5) == 0)
+        return ENGINE_SIGRTMIN + (int)strtol(name + 5, NULL, 10);
+    if (strncasecmp(name, "RTMAX", 5) == 0)
+        return ENGINE_SIGRTMAX + (int)strtol(name + 5, NULL, 10);
+    for (int number = 1; number < ENGINE_SIGRTMIN; number++)
+        if (sigabbrev_np(number) != NULL && strcasecmp(name, sigabbrev_np(number)) == 0)
+            return number;
+    return SIGTERM;
+}
+
+static bool note_facts(struct driver *d, const json_t *container)
+{
+    struct custody_facts facts = {
+        .stop_signal = signal_named(text_of(member_of(container, "Config", "StopSignal"))),
+        .has_terminal = json_is_true(member_of(container, "Config", "Tty")),
+    };
+    int fd = open_permit(d, O_WRONLY);
+    bool written;
+
+    if (fd < 0)
+        return false;
+    snprintf(facts.id, sizeof facts.id, "%s", text_of(json_object_get(container, "Id")));
+    written = write(fd, &facts, sizeof facts) == sizeof facts;
+    close(fd);
+    return written;
+}
+
+bool custody_recall(struct driver *d, struct custody_facts *ret)
+{
+    struct custody_facts facts = {0};
+    int fd = open_permit(d, O_RDONLY);
+    bool noted = fd >= 0 && read(fd, &facts, sizeof facts) > 0;
+
+    if (fd >= 0)
+        close(fd);
+    facts.id[sizeof facts.id - 1] = '\0';
+    if (noted)
+        *ret = facts;
+    return noted;
+}
+
+/* ---------------------------------------------------------- before the start */
+
+/* Get the path of a slice of systemd: "a-b.slice" is "/a.slice/a-b.slice". */
+static const char *slice_path(const char *slice, struct arena *a)
+{
+    const char *path = "";
+
+    for (const char *dash = slice; (dash = strchr(dash, '-')) != NULL; dash++)
+        path = arena_printf(a, "%s/%.*s.slice", path, (int)(dash - slice), slice);
+    return arena_printf(a, "%s/%s", path, slice);
+}
+
+/* Hold the cgroups that Docker would make with each of its two cgroup drivers. */
+static bool hold_docker_cgroups(struct driver *d, const char *top, const json_t *container)
+{
+    const char *id = text_of(json_object_get(container, "Id"));
+    const char *parent = text_of(member_of(container, "HostConfig", "CgroupParent"));
+    const char *slice = slice_path(parent[0] != '\0' ? parent : "system.slice", &d->call);
+    const char *folder = parent[0] != '\0' ? parent + (parent[0] == '/') : "docker";
+
+    return hold_path(d, HOLD_CGROUP,
+                     arena_printf(&d->call, "%s%s/docker-%s.scope", top, slice, id)) &&
+           hold_path(d, HOLD_CGROUP, arena_printf(&d->call, "%s/%s/%s", top, folder, id));
+}
+
+static bool has_own_processes(const json_t *container)
+{
+    const char *mode = text_of(member_of(container, "HostConfig", "PidMode"));
+
+    return mode[0] == '\0' || strcmp(mode, "private") == 0;
+}
+
+static enum driver_outcome needs_cgroup(void)
+{
+    return driver_say(DRIVER_NOT_HERE, ERROR_NOT_SUPPORTED,
+                      "a container with PidMode can be ended only through a cgroup of version 2, "
+                      "with Linux 5.14 or later, and it has none here; leave PidMode out");
+}
+
+/* Without cgroup.kill, the guardian would wait for the processes in a cgroup for ever. */
+static bool can_kill_in(const char *top, const char *path, struct arena *a)
+{
+    return top != NULL && path != NULL &&
+           access(arena_printf(a, "%s%s/cgroup.kill", top, path), W_OK) == 0;
+}
+
+enum driver_outcome custody_expect(struct driver *d, const json_t *container)
+{
+    const struct hold undo = {.kind = HOLD_UNDO, .undo.limit_ms = CLEAN_UP_MS};
+    const char *top = keep(cgroup_mount_point(), &d->call);
+
+    if (top == NULL && !has_own_processes(container))
+        return needs_cgroup();
+    if (top != NULL && !engine_is_podman(d) && !hold_docker_cgroups(d, top, container))
+        return cannot_hold();
+    return holds_take(d->holds, &undo) ? DRIVER_DONE : cannot_hold();
+}
+
+/* ----------------------------------------------------------- after the start */
+
+static bool proc_file_has(pid_t pid, const char *name, const char *text)
+{
+    char path[64], *line = NULL;
+    bool found = false;
+    size_t size = 0;
+    FILE *f;
+
+    snprintf(path, sizeof path, "/proc/%d/%s", (int)pid, name);
+    f = fopen(path, "re");
+    while (f != NULL && !found && getline(&line, &size, f) > 0)
+        found = strstr(line, text) != NULL;
+    if (f != NULL)
+        fclose(f);
+    free(line);
+    return found;
+}
+
+enum driver_outcome custody_take(struct driver *d, const json_t *container, bool *ret_ended)
+{
+    const char *id = text_of(json_object_get(container, "Id"));
+    pid_t pid = (pid_t)json_number_value(member_of(container, "State", "Pid"));
+    const char *top = keep(cgroup_mount_point(), &d->call), *cgroup;
+    struct hold process;
+
+    *ret_ended = !hold_process_init(&process, pid);
+    if (*ret_ended)
+        return DRIVER_DONE;
+    /* The number may belong to another process by now, or to another PID namespace. */
+    if (!proc_file_has(pid, "cgroup", id) && !proc_file_has(pid, "mountinfo", id)) {
+        *ret_ended = true;
+        return DRIVER_DONE;
+    }
+    if (kill(pid, 0) != 0 && errno == EPERM)
+        return driver_say(DRIVER_NOT_HERE, ERROR_ACCESS_DENIED,
+                          "Holdfast may not kill the container's process; run Holdfast as root");
+    if (!holds_take(d->holds, &process) || !note_facts(d, container))
+        return cannot_hold();
+    cgroup = keep(cgroup_path_of(pid), &d->call);
+    /* A cgroup that is not named after the container may have other processes, too. */
+    if (can_kill_in(top, cgroup, &d->call) && strstr(cgroup, id) != NULL) {
+        const char *end = strchrnul(strstr(cgroup, id), '/');
+
+        if (!hold_path(d, HOLD_CGROUP,
+                       arena_printf(&d->call, "%s%.*s", top, (int)(end - cgroup), cgroup)))
+            return cannot_hold();
+    } else if (!has_own_processes(container)) {
+        return needs_cgroup();
+    }
+    holds_drop(d->holds, HOLD_UNDO);
+    return DRIVER_DONE;
+}
+
+void custody_release(struct driver *d)
+{
+    holds_drop(d->holds, HOLD_PROCESS);
+    holds_drop(d->holds, HOLD_CGROUP);
+    holds_drop(d->holds, HOLD_UNDO);
+}

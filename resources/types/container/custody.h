@@ -1,0 +1,51 @@
+/* The holds (resources/run/holds.h) with which a guardian ends a container without its engine.
+ *
+ * Invariant: once the guardian has ended the holds, the container does not run and cannot begin to,
+ * wherever the engine stood in a request to start it, and however late it goes on.
+ *
+ * - The container mounts a file, its permit. The guardian removes the permit first. A start that
+ *   has not made that mount yet fails; so does any later one, by hand or by a restart policy.
+ * - A start that has made the mount has a process already, which waits to run the command. Podman
+ *   makes that process in a request of its own, so it is held before the request to start is sent.
+ *   Docker has one request for both. So the cgroups in which Docker puts such a process are held
+ *   beforehand: their names follow from the container's id.
+ * - HOLD_UNDO stands from the first of these requests until the process is held. If the driver dies
+ *   meanwhile, the resource has ended only when the engine has removed the container. This covers a
+ *   Docker that is configured to use other cgroups, for as long as the cluster waits for this node.
+ *
+ * The end of the first process of a PID namespace ends all others. A container that shares another
+ * namespace is ended through its cgroup. */
+#ifndef HOLDFAST_RESOURCES_CONTAINER_CUSTODY_H
+#define HOLDFAST_RESOURCES_CONTAINER_CUSTODY_H
+
+#include <jansson.h>
+
+#include "resources/driver/driver.h"
+
+/* Facts with which a driver watches and stops the container while the engine hangs. Kept in the
+ * permit, for the driver's successors. Members are only added at the end. */
+struct custody_facts {
+    char id[80];
+    int32_t stop_signal;
+    bool has_terminal; /* The output is one stream, without frames. */
+};
+
+/* Get the path of the permit; NULL with errno. It lives as long as the driver's call. */
+const char *custody_permit_path(struct driver *d);
+/* Hold the permit, and make it. */
+enum driver_outcome custody_permit(struct driver *d);
+
+/* Below, `container` is what the engine answers to an inspection. */
+
+/* Take the holds that must stand before the engine is asked to make the container's process. */
+enum driver_outcome custody_expect(struct driver *d, const json_t *container);
+/* Hold the container's process and cgroup, note the facts, and drop HOLD_UNDO. Sets *ret_ended
+ * instead if the process has ended already. */
+enum driver_outcome custody_take(struct driver *d, const json_t *container, bool *ret_ended);
+
+/* Read what custody_take() has noted; false if it has not run. */
+bool custody_recall(struct driver *d, struct custody_facts *ret);
+/* Drop the holds on a container that the engine has removed. The permit stays. */
+void custody_release(struct driver *d);
+
+#endif

@@ -1,0 +1,170 @@
+/* The driver of "docker" and "podman". It needs the engine to start a container, but neither to
+ * watch nor to stop it: custody.h says how the container is held. */
+#include <errno.h>
+#include <sys/pidfd.h>
+#include <unistd.h>
+
+#include "base/clock.h"
+#include "base/error.h"
+#include "resources/run/hold_process.h"
+#include "resources/types/container/custody.h"
+#include "resources/types/container/engine.h"
+#include "resources/types/container/output.h"
+#include "resources/types/container/start.h"
+#include "resources/types/container/state.h"
+
+enum { INSTRUCTION_KILL = 0 };
+enum { HEALTH_EVERY_MS = 250, KILL_MS = 2000, UNDO_MS = 10000 };
+
+/* A process is the driver of one resource, so these are the state of the process. */
+static struct custody_facts facts;
+static enum health told_health = HEALTH_UNKNOWN; /* As last told to the monitor. */
+static bool engine_is_silent;
+
+/* Have wake() called when the container's process ends. Its output counts from `since_ms`. */
+static enum driver_outcome watch(struct driver *d, uint64_t since_ms)
+{
+    struct hold process;
+    int fd;
+
+    if (!custody_recall(d, &facts) || !holds_find(d->holds, HOLD_PROCESS, &process))
+        return driver_fail(ERROR_RESOURCE_FAILED,
+                           "the container's permit in /run/holdfast-holds was removed");
+    output_follow(d, &facts, since_ms);
+    fd = hold_process_open(&process);
+    if (fd < 0 && errno == ESRCH)
+        return state_fail_ended(d, facts.id);
+    if (fd < 0)
+        return driver_fail(error_from_errno(errno), "cannot watch the container's process: %s",
+                           strerror(errno));
+    driver_watch(fd);
+    driver_tell_pid(process.process.pid);
+    return DRIVER_DONE;
+}
+
+static enum driver_outcome wait_until_healthy(struct driver *d)
+{
+    uint32_t limit_ms = driver_number(d, "StartTimeout");
+    uint64_t end_ms = clock_boot_ms() + limit_ms;
+    const char *text;
+
+    driver_progress(limit_ms, "the container's health check to succeed");
+    for (;;) {
+        enum health health = state_health(d, facts.id, &text);
+
+        if (health == HEALTH_GOOD)
+            return DRIVER_DONE;
+        if (state_ends_within(d, HEALTH_EVERY_MS))
+            return state_fail_ended(d, facts.id);
+        if (health == HEALTH_UNCHECKED)
+            return driver_say(DRIVER_NOWHERE, ERROR_CLUSTER_RESOURCE_CONFIGURATION_ERROR,
+                              "WaitUntilHealthy is set, but the image has no health check; give "
+                              "one as Healthcheck in Options");
+        if (clock_boot_ms() >= end_ms)
+            return driver_fail(ERROR_RESOURCE_CALL_TIMED_OUT,
+                               "the container is not healthy within StartTimeout%s%s",
+                               text[0] != '\0' ? ": " : "", text);
+    }
+}
+
+static enum driver_outcome container_online(struct driver *d)
+{
+    enum driver_outcome outcome = start_container(d);
+
+    if (outcome == DRIVER_DONE)
+        outcome = watch(d, 0);
+    if (outcome == DRIVER_DONE && driver_number(d, "WaitUntilHealthy") != 0)
+        outcome = wait_until_healthy(d);
+    return outcome;
+}
+
+static enum driver_outcome container_find(struct driver *d)
+{
+    return watch(d, clock_wall_ms());
+}
+
+static enum driver_outcome container_wake(struct driver *d)
+{
+    return state_fail_ended(d, facts.id);
+}
+
+static enum driver_outcome container_check(struct driver *d, bool thorough)
+{
+    enum health health;
+    const char *text;
+
+    if (state_ends_within(d, 0))
+        return state_fail_ended(d, facts.id);
+    output_follow(d, &facts, clock_wall_ms());
+    /* Spare the engine: without a health check it can only tell of a pause. */
+    if (!thorough && told_health == HEALTH_UNCHECKED)
+        return DRIVER_DONE;
+    health = state_health(d, facts.id, &text);
+    if (health == HEALTH_UNKNOWN && !engine_is_silent)
+        driver_log("the container runs, but its health is unknown: %s", text);
+    engine_is_silent = health == HEALTH_UNKNOWN;
+    if (engine_is_silent)
+        return DRIVER_DONE;
+    if (health == HEALTH_BAD && told_health != HEALTH_BAD)
+        driver_log("%s", text);
+    if (told_health == HEALTH_UNKNOWN || (health == HEALTH_BAD) != (told_health == HEALTH_BAD))
+        driver_tell_embedded(health == HEALTH_BAD, text);
+    told_health = health;
+    return DRIVER_DONE;
+}
+
+/* Send the image's stop signal. Returns whether the container has ended within `limit_ms`. */
+static bool stop(struct driver *d, uint32_t limit_ms)
+{
+    struct hold process;
+    int fd = holds_find(d->holds, HOLD_PROCESS, &process) ? hold_process_open(&process) : -1;
+
+    if (fd >= 0) {
+        pidfd_send_signal(fd, facts.stop_signal, NULL, 0);
+        close(fd);
+    }
+    driver_progress(limit_ms, "the container to stop after signal %d", (int)facts.stop_signal);
+    return state_ends_within(d, limit_ms);
+}
+
+/* The guardian ends whatever is still held afterwards. */
+static enum driver_outcome container_offline(struct driver *d)
+{
+    uint32_t limit_ms = type_get_dword(d->type, d->newest, "StopTimeout");
+    bool at_once = d->instruction != NULL && d->instruction->type == VALUE_UINT &&
+                   d->instruction->uint == INSTRUCTION_KILL;
+    bool overdue;
+
+    if (!holds_find(d->holds, HOLD_PERMIT, NULL))
+        return DRIVER_DONE; /* Nothing was created. */
+    overdue = !at_once && custody_recall(d, &facts) && !stop(d, limit_ms);
+    driver_progress(0, "the container to end");
+    holds_end(d->holds, false);
+    if (state_ends_within(d, KILL_MS)) {
+        output_finish(d);
+        start_undo(d, ENGINE_GLANCE_MS);
+    }
+    if (overdue)
+        return driver_say(DRIVER_DONE, 0, "killed: the container did not stop within StopTimeout");
+    return DRIVER_DONE;
+}
+
+/* A container that stays behind has no permit and cannot run. The next start here replaces it. */
+static void container_clean_up(struct driver *d)
+{
+    start_undo(d, holds_find(d->holds, HOLD_UNDO, NULL) ? UNDO_MS : ENGINE_GLANCE_MS);
+}
+
+int main(int argc, char **argv)
+{
+    static const struct driver_ops ops = {
+        .online = container_online,
+        .find = container_find,
+        .offline = container_offline,
+        .check = container_check,
+        .wake = container_wake,
+        .clean_up = container_clean_up,
+    };
+
+    return driver_main(argc, argv, &ops);
+}

@@ -1,0 +1,183 @@
+#include "resources/types/container/engine.h"
+
+#include <curl/curl.h>
+#include <errno.h>
+#include <sys/socket.h>
+#include <sys/un.h>
+#include <unistd.h>
+
+#include "base/error.h"
+
+enum { ANSWER_BYTES_MAX = 16 << 20 };
+
+struct transfer {
+    const struct engine_request *request;
+    CURL *curl;
+    struct bytes arrived;
+};
+
+static bool is_success(long status)
+{
+    return status / 100 == 2 || status == 304; /* 304: it was so already. */
+}
+
+static size_t on_data(char *data, size_t size, size_t count, void *argument)
+{
+    struct transfer *t = argument;
+    long status = 0;
+
+    bytes_append(&t->arrived, data, size * count);
+    curl_easy_getinfo(t->curl, CURLINFO_RESPONSE_CODE, &status);
+    if (t->request->receive != NULL && is_success(status))
+        t->request->receive(&t->arrived, t->request->data);
+    return t->arrived.len <= ANSWER_BYTES_MAX ? size * count : 0;
+}
+
+static CURLcode perform(struct driver *d, struct transfer *t)
+{
+    const struct engine_request *r = t->request;
+    struct curl_slist *headers = curl_slist_append(NULL, "Content-Type: application/json");
+    char *body = r->body != NULL ? json_dumps(r->body, JSON_COMPACT) : NULL;
+    CURLcode rc;
+
+    headers = curl_slist_append(headers, "Expect:");
+    if (r->header != NULL)
+        headers = curl_slist_append(headers, r->header);
+    curl_easy_setopt(t->curl, CURLOPT_UNIX_SOCKET_PATH, driver_text(d, "Socket"));
+    curl_easy_setopt(t->curl, CURLOPT_PROXY, "");
+    curl_easy_setopt(t->curl, CURLOPT_URL, arena_printf(&d->call, "http://engine%s", r->path));
+    curl_easy_setopt(t->curl, CURLOPT_CUSTOMREQUEST, r->method);
+    if (strcmp(r->method, "POST") == 0)
+        curl_easy_setopt(t->curl, CURLOPT_POSTFIELDS, body != NULL ? body : "");
+    curl_easy_setopt(t->curl, CURLOPT_HTTPHEADER, headers);
+    curl_easy_setopt(t->curl, CURLOPT_TIMEOUT_MS,
+                     (long)(r->limit_ms < INT32_MAX ? r->limit_ms : INT32_MAX));
+    curl_easy_setopt(t->curl, CURLOPT_NOSIGNAL, 1L);
+    curl_easy_setopt(t->curl, CURLOPT_WRITEFUNCTION, on_data);
+    curl_easy_setopt(t->curl, CURLOPT_WRITEDATA, t);
+    rc = curl_easy_perform(t->curl);
+    curl_slist_free_all(headers);
+    free(body);
+    return rc;
+}
+
+static const char *reason(struct driver *d, const struct engine_answer *a, CURLcode rc)
+{
+    const char *message = text_of(json_object_get(a->body, "message"));
+
+    if (a->timed_out)
+        return arena_printf(&d->call, "the engine at %s does not answer in time; see its log",
+                            driver_text(d, "Socket"));
+    if (rc != CURLE_OK)
+        return arena_printf(&d->call, "the engine at %s does not answer (%s); see its log",
+                            driver_text(d, "Socket"), curl_easy_strerror(rc));
+    if (message[0] == '\0')
+        return arena_printf(&d->call, "the engine answers with HTTP status %ld", a->status);
+    return arena_printf(&d->call, "%s", message);
+}
+
+struct engine_answer engine_ask(struct driver *d, const struct engine_request *r)
+{
+    static json_t *last_body;
+    struct transfer t = {.request = r, .curl = curl_easy_init()};
+    CURLcode rc = t.curl != NULL ? perform(d, &t) : CURLE_FAILED_INIT;
+    struct engine_answer a = {.timed_out = rc == CURLE_OPERATION_TIMEDOUT};
+
+    if (rc == CURLE_OK)
+        curl_easy_getinfo(t.curl, CURLINFO_RESPONSE_CODE, &a.status);
+    json_decref(last_body);
+    a.body = last_body = json_loadb((const char *)t.arrived.data, t.arrived.len,
+                                    JSON_DECODE_INT_AS_REAL | JSON_ALLOW_NUL, NULL);
+    a.ok = is_success(a.status);
+    a.text = a.ok ? "" : reason(d, &a, rc);
+    curl_easy_cleanup(t.curl);
+    bytes_release(&t.arrived);
+    return a;
+}
+
+struct engine_answer engine_ask_about(struct driver *d, const char *method, const char *container,
+                                      const char *rest, uint32_t limit_ms)
+{
+    const struct engine_request r = {
+        .method = method,
+        .path =
+            arena_printf(&d->call, "/containers/%s%s", engine_escape(container, &d->call), rest),
+        .limit_ms = limit_ms,
+    };
+
+    return engine_ask(d, &r);
+}
+
+enum driver_outcome engine_fail(const struct engine_answer *a, const char *what)
+{
+    return driver_fail(a->timed_out ? ERROR_RESOURCE_CALL_TIMED_OUT : ERROR_RESOURCE_FAILED,
+                       "cannot %s: %s", what, a->text);
+}
+
+/* Find out who listens at `path`. Returns 0 or an errno. */
+static int listener_of(const char *path, struct ucred *ret)
+{
+    struct sockaddr_un address = {.sun_family = AF_UNIX};
+    socklen_t len = sizeof *ret;
+    int fd, error = 0;
+
+    if (strlen(path) >= sizeof address.sun_path)
+        return ENAMETOOLONG;
+    memcpy(address.sun_path, path, strlen(path));
+    fd = socket(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+    if (fd < 0)
+        return errno;
+    if (connect(fd, (const struct sockaddr *)&address, sizeof address) != 0 ||
+        getsockopt(fd, SOL_SOCKET, SO_PEERCRED, ret, &len) != 0)
+        error = errno;
+    close(fd);
+    return error;
+}
+
+enum driver_outcome engine_check(struct driver *d)
+{
+    const char *path = driver_text(d, "Socket");
+    struct ucred engine = {0};
+    int error = listener_of(path, &engine);
+
+    if (error != 0)
+        return driver_say(DRIVER_NOT_HERE, error_from_errno(error),
+                          "cannot reach the engine at %s: %s; start it (systemctl enable --now "
+                          "%s), or set Socket",
+                          path, strerror(error), engine_is_podman(d) ? "podman.socket" : "docker");
+    if (engine.pid == 0)
+        return driver_say(DRIVER_NOT_HERE, ERROR_NOT_SUPPORTED,
+                          "the engine at %s runs outside Holdfast's PID namespace, so Holdfast "
+                          "could not kill its containers; run Holdfast beside the engine",
+                          path);
+    if (geteuid() != 0 && engine.uid != geteuid())
+        return driver_say(DRIVER_NOT_HERE, ERROR_ACCESS_DENIED,
+                          "the engine at %s runs as another user, so Holdfast could not kill its "
+                          "containers; run Holdfast as root",
+                          path);
+    return DRIVER_DONE;
+}
+
+bool engine_is_podman(const struct driver *d)
+{
+    return strcmp(d->type->alias, "podman") == 0;
+}
+
+const char *engine_escape(const char *text, struct arena *a)
+{
+    char *escaped = curl_easy_escape(NULL, text, 0);
+    const char *copy = arena_printf(a, "%s", escaped != NULL ? escaped : "");
+
+    curl_free(escaped);
+    return copy;
+}
+
+json_t *member_of(const json_t *object, const char *outer, const char *inner)
+{
+    return json_object_get(json_object_get(object, outer), inner);
+}
+
+const char *text_of(const json_t *value)
+{
+    return json_is_string(value) ? json_string_value(value) : "";
+}

@@ -1,0 +1,136 @@
+#include "resources/types/container/image.h"
+
+#include "base/clock.h"
+#include "base/error.h"
+#include "resources/types/container/engine.h"
+
+enum pull_policy { PULL_NEVER, PULL_MISSING, PULL_ALWAYS };
+enum { PROGRESS_EVERY_MS = 1000 };
+
+struct pull {
+    struct driver *driver;
+    const char *image;
+    uint32_t limit_ms;
+    uint64_t told_ms;
+    const char *error; /* NULL: none so far. */
+};
+
+/* Encode in base64 with the alphabet for URLs, as the engines want a login. */
+static const char *base64_url(const char *text, struct arena *a)
+{
+    static const char digits[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
+    size_t len = strlen(text);
+    char *encoded = arena_alloc(a, (len + 2) / 3 * 4 + 1), *to = encoded;
+
+    for (size_t at = 0; at < len; at += 3) {
+        uint32_t bits = 0;
+
+        for (size_t i = 0; i < 3; i++)
+            bits = bits << 8 | (at + i < len ? (uint8_t)text[at + i] : 0U);
+        for (size_t i = 0; i < 4; i++)
+            *to++ = (char)(at + i <= len ? digits[bits >> (18 - 6 * i) & 63] : '=');
+    }
+    return encoded;
+}
+
+/* Get the header line for RegistryLogin; NULL if that is not set. */
+static const char *login_header(struct driver *d)
+{
+    const char *login = driver_text(d, "RegistryLogin"), *header;
+    size_t len = strcspn(login, ":");
+    json_t *both;
+    char *text;
+
+    if (login[0] == '\0')
+        return NULL;
+    both = json_pack("{ss% ss}", "username", login, len, "password",
+                     login[len] == ':' ? login + len + 1 : "");
+    text = json_dumps(both, JSON_COMPACT);
+    header = arena_printf(&d->call, "X-Registry-Auth: %s",
+                          base64_url(text != NULL ? text : "{}", &d->call));
+    free(text);
+    json_decref(both);
+    return header;
+}
+
+static void tell_progress(struct pull *p)
+{
+    p->told_ms = clock_boot_ms();
+    driver_progress(p->limit_ms, "the image %s from its registry", p->image);
+}
+
+/* The engine reports in lines of JSON, and tells a failure there although the status was 200. */
+static void on_report(struct bytes *arrived, void *data)
+{
+    struct pull *p = data;
+    const uint8_t *end;
+
+    while ((end = memchr(arrived->data, '\n', arrived->len)) != NULL) {
+        size_t len = (size_t)(end - arrived->data) + 1;
+        json_t *report = json_loadb((const char *)arrived->data, len, 0, NULL);
+        const char *error = text_of(json_object_get(report, "error"));
+
+        if (error[0] == '\0')
+            error = text_of(member_of(report, "errorDetail", "message"));
+        if (error[0] != '\0')
+            p->error = arena_printf(&p->driver->call, "%s", error);
+        json_decref(report);
+        bytes_consume(arrived, len);
+    }
+    if (clock_boot_ms() - p->told_ms >= PROGRESS_EVERY_MS)
+        tell_progress(p);
+}
+
+/* Returns why the pull has failed, or NULL. */
+static const char *pull(struct driver *d, const char *image)
+{
+    struct pull p = {.driver = d, .image = image, .limit_ms = driver_number(d, "PullTimeout")};
+    const char *last = strrchr(image, '/');
+    /* Without a tag, Docker would fetch all tags. */
+    const char *tag = strchr(last != NULL ? last : image, ':') == NULL ? "&tag=latest" : "";
+    const struct engine_request request = {
+        .method = "POST",
+        .path = arena_printf(&d->call, "/images/create?fromImage=%s%s",
+                             engine_escape(image, &d->call), tag),
+        .header = login_header(d),
+        .limit_ms = p.limit_ms,
+        .receive = on_report,
+        .data = &p,
+    };
+    struct engine_answer answer;
+
+    driver_log("pulling %s", image);
+    tell_progress(&p);
+    answer = engine_ask(d, &request);
+    if (answer.timed_out)
+        return "PullTimeout is over";
+    return answer.ok ? p.error : answer.text;
+}
+
+enum driver_outcome image_provide(struct driver *d)
+{
+    const char *image = driver_text(d, "Image"), *error;
+    uint32_t policy = driver_number(d, "Pull");
+    const struct engine_request look = {
+        .method = "GET",
+        .path = arena_printf(&d->call, "/images/%s/json", engine_escape(image, &d->call)),
+        .limit_ms = driver_number(d, "StartTimeout"),
+    };
+    struct engine_answer found;
+
+    driver_progress(look.limit_ms, "the engine to look for the image");
+    found = engine_ask(d, &look);
+    if (!found.ok && found.status != HTTP_NOT_FOUND)
+        return engine_fail(&found, "look for the image");
+    if (found.ok && policy != PULL_ALWAYS)
+        return DRIVER_DONE;
+    if (policy == PULL_NEVER)
+        return driver_say(DRIVER_NOT_HERE, ERROR_NOT_FOUND,
+                          "the image %s is not on this node; load it, or set Pull=missing", image);
+    error = pull(d, image);
+    if (error != NULL && !found.ok)
+        return driver_fail(ERROR_NOT_FOUND, "cannot pull the image %s: %s", image, error);
+    if (error != NULL)
+        driver_log("cannot pull %s, so this node's copy is used: %s", image, error);
+    return DRIVER_DONE;
+}

@@ -1,0 +1,11 @@
+/* Has the engine fetch a resource's image, as the property Pull says. Blocks. */
+#ifndef HOLDFAST_RESOURCES_CONTAINER_IMAGE_H
+#define HOLDFAST_RESOURCES_CONTAINER_IMAGE_H
+
+#include "resources/driver/driver.h"
+
+/* Returns DRIVER_DONE once the engine has the image. A copy that is there already is good enough if
+ * the registry fails: a failover must not depend on a registry. */
+enum driver_outcome image_provide(struct driver *d);
+
+#endif

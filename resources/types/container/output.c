@@ -1,0 +1,111 @@
+#include "resources/types/container/output.h"
+
+#include <fcntl.h>
+#include <inttypes.h>
+#include <poll.h>
+#include <sys/file.h>
+#include <sys/wait.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "base/clock.h"
+#include "resources/run/guardian.h"
+#include "resources/run/hold_process.h"
+#include "resources/types/container/engine.h"
+
+enum { FRAME_HEAD_BYTES = 8, RECONNECT_MS = 1000, FINISH_STEP_MS = 5 };
+
+struct follower {
+    const struct custody_facts *facts;
+    struct timespec since; /* When the last output arrived. */
+};
+
+static void copy(const uint8_t *text, size_t len)
+{
+    for (ssize_t n; len > 0 && (n = write(STDERR_FILENO, text, len)) > 0; text += n)
+        len -= (size_t)n;
+}
+
+/* A frame has four bytes that name the stream, the length in four more, and then the text. */
+static void on_output(struct bytes *arrived, void *data)
+{
+    struct follower *f = data;
+    size_t used = f->facts->has_terminal ? arrived->len : 0;
+
+    clock_gettime(CLOCK_REALTIME, &f->since);
+    copy(arrived->data, used);
+    while (arrived->len - used >= FRAME_HEAD_BYTES) {
+        const uint8_t *head = arrived->data + used;
+        size_t len = (size_t)head[4] << 24 | (size_t)head[5] << 16 | (size_t)head[6] << 8 | head[7];
+
+        if (arrived->len - used - FRAME_HEAD_BYTES < len)
+            break;
+        copy(head + FRAME_HEAD_BYTES, len);
+        used += FRAME_HEAD_BYTES + len;
+    }
+    bytes_consume(arrived, used);
+}
+
+static _Noreturn void follow(struct driver *d, struct follower *f)
+{
+    struct pollfd process = {.fd = -1, .events = POLLIN};
+    struct engine_request request = {.method = "GET", .receive = on_output, .data = f};
+    struct engine_answer answer;
+    struct hold hold;
+
+    if (holds_find(d->holds, HOLD_PROCESS, &hold))
+        process.fd = hold_process_open(&hold);
+    do {
+        arena_release(&d->call);
+        request.path = arena_printf(
+            &d->call, "/containers/%s/logs?stdout=1&stderr=1&follow=1&since=%" PRId64 ".%09ld",
+            f->facts->id, (int64_t)f->since.tv_sec, f->since.tv_nsec);
+        answer = engine_ask(d, &request);
+    } while (process.fd >= 0 && poll(&process, 1, RECONNECT_MS) == 0);
+    if (!answer.ok && answer.status != HTTP_NOT_FOUND)
+        driver_log("the container's output may be incomplete: %s", answer.text);
+    _exit(0);
+}
+
+/* Take the lock that a follower holds for its life. Returns its descriptor, or -1. */
+static int lock(const struct driver *d)
+{
+    /* A descriptor of its own: all processes of the resource share the one that they inherit. */
+    char path[32];
+    int fd;
+
+    snprintf(path, sizeof path, "/proc/self/fd/%d", d->holds);
+    fd = open(path, O_RDONLY | O_CLOEXEC);
+    if (fd >= 0 && flock(fd, LOCK_EX | LOCK_NB) != 0) {
+        close(fd);
+        return -1;
+    }
+    return fd;
+}
+
+void output_follow(struct driver *d, const struct custody_facts *facts, uint64_t since_ms)
+{
+    struct follower f = {facts, {(time_t)(since_ms / 1000), (long)(since_ms % 1000) * 1000000}};
+    int fd = lock(d);
+
+    if (fd < 0)
+        return;
+    waitpid(-1, NULL, WNOHANG); /* A former follower. */
+    if (fork() == 0) {
+        setpgid(0, 0); /* The guardian kills the group of a driver that has ended. */
+        close(GUARDIAN_DRIVER_LINK);
+        follow(d, &f);
+    }
+    close(fd);
+}
+
+void output_finish(struct driver *d)
+{
+    uint64_t end_ms = clock_boot_ms() + ENGINE_GLANCE_MS;
+    int fd;
+
+    while ((fd = lock(d)) < 0 && clock_boot_ms() < end_ms)
+        poll(NULL, 0, FINISH_STEP_MS);
+    if (fd >= 0)
+        close(fd);
+}

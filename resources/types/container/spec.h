@@ -1,0 +1,29 @@
+/* Turns a resource's properties into the body of the request that creates its container. Labels on
+ * the container say whose it is, and with which configuration it was made. Asks no engine. */
+#ifndef HOLDFAST_RESOURCES_CONTAINER_SPEC_H
+#define HOLDFAST_RESOURCES_CONTAINER_SPEC_H
+
+#include <jansson.h>
+
+#include "resources/driver/driver.h"
+
+/* Where the container sees its permit (custody.h). */
+#define SPEC_PERMIT_TARGET "/.holdfast-permit"
+
+/* How closely an existing container matches the resource. */
+enum spec_match {
+    SPEC_FOREIGN,       /* Not made for a resource of this name. */
+    SPEC_SAME_RESOURCE, /* Made for such a resource by another node on this machine. */
+    SPEC_SAME_NODE,     /* Made by this node, with other properties or another fencing token. */
+    SPEC_SAME,
+};
+
+/* Get the container's name. It lives as long as the driver's call. */
+const char *spec_name(struct driver *d);
+/* Make the body; the caller owns it. Returns DRIVER_DONE, or says which property is wrong. */
+enum driver_outcome spec_make(struct driver *d, const char *permit, json_t **ret);
+/* Compare the engine's description of a container with `spec`. With NULL for `spec` the result is
+ * SPEC_SAME_NODE at most. */
+enum spec_match spec_match(const struct driver *d, const json_t *spec, const json_t *container);
+
+#endif

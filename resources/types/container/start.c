@@ -1,0 +1,175 @@
+#include "resources/types/container/start.h"
+
+#include <errno.h>
+
+#include "base/clock.h"
+#include "base/error.h"
+#include "resources/types/container/custody.h"
+#include "resources/types/container/engine.h"
+#include "resources/types/container/image.h"
+#include "resources/types/container/output.h"
+#include "resources/types/container/spec.h"
+#include "resources/types/container/state.h"
+
+/* Also removes the volumes that have no name: no later container would find them. */
+#define REMOVAL "?force=1&v=1"
+
+/* Send one request of the start, and say what the resource waits for. */
+static struct engine_answer step(struct driver *d, const char *what, const char *method,
+                                 const char *path, const json_t *body)
+{
+    const struct engine_request r = {
+        .method = method, .path = path, .body = body, .limit_ms = driver_number(d, "StartTimeout")};
+
+    driver_progress(r.limit_ms, "the engine to %s", what);
+    return engine_ask(d, &r);
+}
+
+static const char *path_of(struct driver *d, const char *container, const char *rest)
+{
+    return arena_printf(&d->call, "/containers/%s%s", engine_escape(container, &d->call), rest);
+}
+
+static struct engine_answer inspect(struct driver *d, const char *container)
+{
+    return step(d, "describe the container", "GET", path_of(d, container, "/json"), NULL);
+}
+
+static const char *id_in(struct driver *d, const json_t *container)
+{
+    return arena_printf(&d->call, "%s", text_of(json_object_get(container, "Id")));
+}
+
+/* Take container `id` into custody; fail if its process has ended. */
+static enum driver_outcome take(struct driver *d, const char *id)
+{
+    struct engine_answer a = inspect(d, id);
+    struct custody_facts facts = {0};
+    enum driver_outcome outcome;
+    bool ended;
+
+    if (!a.ok)
+        return engine_fail(&a, "find the container's process");
+    outcome = custody_take(d, a.body, &ended);
+    if (outcome != DRIVER_DONE || !ended)
+        return outcome;
+    snprintf(facts.id, sizeof facts.id, "%s", id);
+    facts.has_terminal = json_is_true(member_of(a.body, "Config", "Tty"));
+    output_follow(d, &facts, 0);
+    return state_fail_ended(d, id);
+}
+
+static enum driver_outcome run(struct driver *d, const char *id)
+{
+    struct engine_answer a = inspect(d, id);
+    enum driver_outcome outcome =
+        a.ok ? custody_expect(d, a.body) : engine_fail(&a, "find the new container");
+
+    if (outcome == DRIVER_DONE && engine_is_podman(d)) {
+        a = step(d, "prepare the container", "POST",
+                 arena_printf(&d->call, "/v3.0.0/libpod%s", path_of(d, id, "/init")), NULL);
+        outcome = a.ok ? take(d, id) : engine_fail(&a, "start the container");
+    }
+    if (outcome != DRIVER_DONE)
+        return outcome;
+    a = step(d, "start the container", "POST", path_of(d, id, "/start"), NULL);
+    if (!a.ok)
+        return engine_fail(&a, "start the container");
+    return engine_is_podman(d) ? DRIVER_DONE : take(d, id);
+}
+
+static enum driver_outcome create_and_run(struct driver *d, const json_t *spec)
+{
+    const char *name = engine_escape(spec_name(d), &d->call), *id;
+    enum driver_outcome outcome = image_provide(d);
+    const json_t *warnings;
+    struct engine_answer a;
+
+    custody_release(d); /* A former driver may have held a container that is gone now. */
+    if (outcome == DRIVER_DONE)
+        outcome = custody_permit(d);
+    if (outcome != DRIVER_DONE)
+        return outcome;
+    a = step(d, "create the container", "POST",
+             arena_printf(&d->call, "/containers/create?name=%s", name), spec);
+    id = id_in(d, a.body);
+    if (!a.ok)
+        return engine_fail(&a, "create the container");
+    if (id[0] == '\0') /* Holds on cgroups are made from it. */
+        return driver_fail(ERROR_INVALID_DATA, "what listens at %s is no container engine",
+                           driver_text(d, "Socket"));
+    warnings = json_object_get(a.body, "Warnings");
+    for (size_t i = 0; i < json_array_size(warnings); i++)
+        driver_log("the engine warns: %s", text_of(json_array_get(warnings, i)));
+    return run(d, id);
+}
+
+static enum driver_outcome take_over(struct driver *d, const char *id)
+{
+    enum driver_outcome outcome = custody_permit(d);
+
+    if (outcome == DRIVER_DONE)
+        outcome = take(d, id);
+    if (outcome != DRIVER_DONE)
+        return outcome;
+    return driver_say(DRIVER_DONE, 0, "taken over: the container ran already");
+}
+
+/* Deal with whatever has the container's name. The engine lets only one container have it, so the
+ * resource cannot run twice on this node. */
+static enum driver_outcome start_with(struct driver *d, const json_t *spec)
+{
+    const char *name = spec_name(d), *id;
+    struct engine_answer a = inspect(d, name);
+    bool runs = json_is_true(member_of(a.body, "State", "Running"));
+    enum spec_match match = spec_match(d, spec, a.body);
+
+    if (a.status == HTTP_NOT_FOUND)
+        return create_and_run(d, spec);
+    if (!a.ok)
+        return engine_fail(&a, "look for the container");
+    if (match == SPEC_FOREIGN || (runs && match == SPEC_SAME_RESOURCE))
+        return driver_say(DRIVER_NOT_HERE, ERROR_ALREADY_EXISTS,
+                          "there is a container %s that this node has not made for this resource; "
+                          "remove it, or set ContainerName",
+                          name);
+    id = id_in(d, a.body);
+    if (runs && match == SPEC_SAME)
+        return take_over(d, id);
+    if (runs)
+        driver_log("replacing the container %s, which runs with another configuration", name);
+    a = step(d, "remove the former container", "DELETE", path_of(d, id, REMOVAL), NULL);
+    if (!a.ok && a.status != HTTP_NOT_FOUND)
+        return engine_fail(&a, "remove the former container");
+    return create_and_run(d, spec);
+}
+
+enum driver_outcome start_container(struct driver *d)
+{
+    const char *permit = custody_permit_path(d);
+    enum driver_outcome outcome;
+    json_t *spec = NULL;
+
+    if (permit == NULL)
+        return driver_fail(error_from_errno(errno), "cannot note its hold: %s", strerror(errno));
+    outcome = spec_make(d, permit, &spec);
+    if (outcome == DRIVER_DONE)
+        outcome = engine_check(d);
+    if (outcome == DRIVER_DONE)
+        outcome = start_with(d, spec);
+    json_decref(spec);
+    return outcome;
+}
+
+void start_undo(struct driver *d, uint32_t limit_ms)
+{
+    struct engine_answer a = engine_ask_about(d, "GET", spec_name(d), "/json", limit_ms);
+
+    if (a.ok && spec_match(d, NULL, a.body) == SPEC_SAME_NODE)
+        a = engine_ask_about(d, "DELETE", id_in(d, a.body), REMOVAL, limit_ms);
+    if (!a.ok && a.status != HTTP_NOT_FOUND) {
+        driver_log("cannot remove the container yet: %s", a.text);
+        return;
+    }
+    holds_drop(d->holds, HOLD_UNDO);
+}

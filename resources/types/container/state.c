@@ -1,0 +1,99 @@
+#include "resources/types/container/state.h"
+
+#include <errno.h>
+#include <poll.h>
+#include <unistd.h>
+
+#include "base/clock.h"
+#include "base/error.h"
+#include "resources/run/hold_process.h"
+#include "resources/types/container/engine.h"
+#include "resources/types/container/output.h"
+
+enum { ASK_AGAIN_MS = 20, SIGNAL_BASE = 128, SIGNAL_MAX = 64 };
+
+bool state_ends_within(const struct driver *d, uint32_t wait_ms)
+{
+    struct pollfd process = {.events = POLLIN};
+    struct hold hold;
+    bool ended;
+
+    if (!holds_find(d->holds, HOLD_PROCESS, &hold))
+        return true;
+    process.fd = hold_process_open(&hold);
+    if (process.fd < 0)
+        return errno == ESRCH;
+    ended = poll(&process, 1, wait_ms < INT32_MAX ? (int)wait_ms : INT32_MAX) == 1;
+    close(process.fd);
+    return ended;
+}
+
+static const char *describe_check(const json_t *health, struct arena *a)
+{
+    const json_t *runs = json_object_get(health, "Log");
+    const char *said =
+        text_of(json_object_get(json_array_get(runs, json_array_size(runs) - 1), "Output"));
+
+    return arena_printf(a, "the container's health check fails%s%.*s", said[0] != '\0' ? ": " : "",
+                        (int)strcspn(said, "\n"), said);
+}
+
+enum health state_health(struct driver *d, const char *id, const char **ret_text)
+{
+    struct engine_answer a = engine_ask_about(d, "GET", id, "/json", ENGINE_GLANCE_MS);
+    const json_t *health = member_of(a.body, "State", "Health");
+    const char *status = text_of(json_object_get(health, "Status"));
+
+    *ret_text = a.text;
+    if (!a.ok)
+        return HEALTH_UNKNOWN;
+    if (json_is_true(member_of(a.body, "State", "Paused"))) {
+        *ret_text = "the container is paused";
+        return HEALTH_BAD;
+    }
+    if (strcmp(status, "unhealthy") == 0) {
+        *ret_text = describe_check(health, &d->call);
+        return HEALTH_BAD;
+    }
+    if (strcmp(status, "healthy") == 0)
+        return HEALTH_GOOD;
+    return strcmp(status, "starting") == 0 ? HEALTH_STARTING : HEALTH_UNCHECKED;
+}
+
+static enum driver_outcome fail_with_status(const json_t *container)
+{
+    int status = (int)json_number_value(member_of(container, "State", "ExitCode"));
+
+    if (json_is_true(member_of(container, "State", "OOMKilled")))
+        return driver_fail(ERROR_NOT_ENOUGH_MEMORY,
+                           "the container ran out of memory and ended with status %d; raise "
+                           "MemoryLimit",
+                           status);
+    /* The engines give one number for both, as a shell does. */
+    if (status > SIGNAL_BASE && status <= SIGNAL_BASE + SIGNAL_MAX)
+        return driver_fail(ERROR_RESOURCE_FAILED,
+                           "the container was killed by signal %d (status %d)",
+                           status - SIGNAL_BASE, status);
+    return driver_fail(ERROR_RESOURCE_FAILED, "the container exited with status %d", status);
+}
+
+enum driver_outcome state_fail_ended(struct driver *d, const char *id)
+{
+    uint64_t end_ms;
+    struct engine_answer a;
+
+    driver_progress(0, "the engine to tell how the container has ended");
+    output_finish(d);
+    /* The engine learns of the end a moment later than the kernel. */
+    for (end_ms = clock_boot_ms() + ENGINE_GLANCE_MS;; poll(NULL, 0, ASK_AGAIN_MS)) {
+        a = engine_ask_about(d, "GET", id, "/json", ENGINE_GLANCE_MS);
+        if (a.ok && !json_is_true(member_of(a.body, "State", "Running")))
+            return fail_with_status(a.body);
+        if (!a.ok || clock_boot_ms() >= end_ms)
+            break;
+    }
+    return driver_fail(ERROR_RESOURCE_FAILED, "the container's process is gone, and %s",
+                       a.ok ? "the engine has not noticed that, or counts processes in another "
+                              "PID namespace"
+                            : a.text);
+}

@@ -1,0 +1,24 @@
+/* Finds out how a container fares. Whether it runs, the kernel tells. The engine is asked only for
+ * its health and for the reason of its end, and may fail to answer. */
+#ifndef HOLDFAST_RESOURCES_CONTAINER_STATE_H
+#define HOLDFAST_RESOURCES_CONTAINER_STATE_H
+
+#include "resources/driver/driver.h"
+
+enum health {
+    HEALTH_UNKNOWN,   /* The engine does not tell. */
+    HEALTH_UNCHECKED, /* The container has no health check. */
+    HEALTH_STARTING,
+    HEALTH_GOOD,
+    HEALTH_BAD, /* The health check fails, or the container is paused. */
+};
+
+/* Return whether the held process has ended, or does so within `wait_ms`. */
+bool state_ends_within(const struct driver *d, uint32_t wait_ms);
+/* Ask for the health of container `id`. For HEALTH_UNKNOWN and HEALTH_BAD, *ret_text says why; it
+ * lives as long as the driver's call. */
+enum health state_health(struct driver *d, const char *id, const char **ret_text);
+/* Fail, and say how the process of container `id` has ended. */
+enum driver_outcome state_fail_ended(struct driver *d, const char *id);
+
+#endif

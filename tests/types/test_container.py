@@ -1,0 +1,325 @@
+"""Containers, with each engine that is installed. The engines run inside the test's machines."""
+import itertools
+import json
+import os
+import pathlib
+import re
+import shlex
+
+import engines
+import pytest
+from engines import IMAGE, Engine
+from hosts import TOP, cluster, wait_for
+
+long = pytest.mark.skipif(not os.environ.get("HOLDFAST_TEST_LONG"), reason="long: make test-types")
+KINDS = [pytest.param(kind, marks=pytest.mark.skipif(bool(engines.why_not(kind)),
+                                                     reason=engines.why_not(kind)))
+         for kind in ("podman", "docker")]
+# Notes each start in /box, which is /tmp/NAME outside, and then waits for a signal.
+SERVICE = "echo start >>/box/starts; trap 'echo bye; exit 0' TERM; echo hello; sleep NUMBER & wait"
+CHECK = {"Test": ["CMD", "/bin/cat", "/box/well"], "Interval": 10**9, "Retries": 1}
+numbers = itertools.count(91000)
+
+
+class Box:
+    """A resource with a container, in a group of its own."""
+
+    def __init__(self, engine, *properties, script=SERVICE, **options):
+        self.engine = engine
+        self.node = engine.host
+        self.number = next(numbers)
+        self.name = f"c{self.number}"
+        self.container = f"holdfast-{self.name}"
+        self.folder = self.node.path(f"/tmp/{self.name}")
+        self.folder.mkdir()
+        self.folder.chmod(0o777)
+        command = shlex.join(["/bin/sh", "-c", script.replace("NUMBER", str(self.number))])
+        given = {"Image": IMAGE, "Command": command, "Volumes": f"/tmp/{self.name}:/box",
+                 "Network": "none", "RestartAction": 0, "Options": json.dumps(options),
+                 **dict(p.split("=", 1) for p in properties)}
+        self.node.holdfast("group", "create", f"g{self.name}")
+        self.node.holdfast("resource", "create", f"g{self.name}/{self.name}", "--type", engine.kind,
+                           *(f"{key}={value}" for key, value in given.items()))
+
+    def do(self, verb, *more):
+        return self.node.holdfast("resource", verb, self.name, *more)
+
+    def online(self):
+        self.do("online")
+        self.wait("Online")
+        wait_for(self.sleepers, "its command runs")
+        return self
+
+    def shown(self):
+        return json.dumps(self.node.ask("resource", "show", self.name))
+
+    def wait(self, state):
+        return json.dumps(self.node.wait("resource", self.name, state))
+
+    def failure(self):
+        self.do("online")
+        return self.wait("Failed")
+
+    def sleepers(self):
+        return self.node.pids(f"^sleep {self.number}$")
+
+    def starts(self):
+        file = self.folder / "starts"
+        return len(file.read_text().split()) if file.exists() else 0
+
+    def kill_driver(self):
+        oldest = self.node.sh(f"pgrep -of '[d]rivers/container serve {self.name}$'")
+        self.node.sh(f"kill -KILL {oldest}")
+
+
+@pytest.fixture(scope="module", params=KINDS)
+def running(request):
+    with cluster(1) as (n1,):
+        yield Engine(n1, request.param)
+
+
+@pytest.fixture
+def engine(running):
+    yield running
+    running.wake()
+
+
+# ---------------------------------------------------------------- life cycle
+
+
+def test_the_example_of_the_page_runs(engine):
+    page = (TOP / "docs/types/container.md").read_text().replace("podman", engine.kind)
+    engine.host.write("/srv/www/index.html", "welcome\n")
+    engine.api("POST", f"/images/{IMAGE}/tag?repo=docker.io/library/busybox&tag=latest")
+    said = engine.host.sh("\n".join(re.findall(r"^    (.*)", page, re.MULTILINE)))
+    assert "welcome" in said
+    assert engine.inspect("holdfast-pages") is None
+
+
+def test_it_gets_its_properties_and_stops_by_the_signal_of_its_image(engine):
+    script = ("echo $(id -u) $A $HOLDFAST_RESOURCE $PWD >&2; trap 'echo bye; exit' USR1; "
+              "sleep NUMBER & wait")
+    box = Box(engine, "User=12", "Environment=A=b c", script=script, WorkingDir="/bin",
+              StopSignal="SIGUSR1").online()
+    box.do("offline", "--wait")
+    assert box.do("logs").splitlines() == [f"12 b c {box.name} /bin", "bye"]
+    assert not box.sleepers() and engine.inspect(box.container) is None
+
+
+@long
+@pytest.mark.parametrize("how", ["kill", "overdue"])
+def test_it_is_killed_by_instruction_or_after_its_time(engine, how):
+    box = Box(engine, "StopTimeout=" + ("1h" if how == "kill" else "100"),
+              script="sleep NUMBER & wait").online()
+    instruction = ["--set", f"{engine.kind}=kill"] if how == "kill" else []
+    box.node.holdfast("group", "offline", f"g{box.name}", "--wait", *instruction)
+    assert not box.sleepers()
+    assert ("within StopTimeout" in box.shown()) == (how == "overdue")
+
+
+def test_its_exit_status_and_last_words_are_told(engine):
+    box = Box(engine, script="echo no luck; exit 3")
+    assert "exited with status 3" in box.failure()
+    assert box.do("logs").count("no luck") == 1
+
+
+@long
+def test_a_signal_is_told_and_the_cluster_starts_it_again(engine):
+    box = Box(engine, "RestartAction=1", "RestartDelay=0").online()
+    box.node.sh(f"kill -KILL {engine.inspect(box.container)['State']['Pid']}")
+    wait_for(lambda: box.starts() == 2, "it runs again")
+    assert "killed by signal 9" in box.node.holdfast("events")
+
+
+def test_running_out_of_memory_is_told(engine):
+    if "memory" not in engine.host.path("/sys/fs/cgroup/cgroup.controllers").read_text():
+        pytest.skip("cgroups of version 2 have no memory controller here")
+    box = Box(engine, "MemoryLimit=16", script="a=a; while :; do a=$a$a; done",
+              HostConfig={"MemorySwap": 16 << 20})
+    assert "ran out of memory" in box.failure()
+
+
+@long
+def test_its_health_check_delays_online_and_is_an_embedded_failure(engine):
+    box = Box(engine, "WaitUntilHealthy=1", "LooksAlivePollInterval=100", "RestartAction=1",
+              "RestartThreshold=0", Healthcheck=CHECK)
+    box.do("online")
+    wait_for(box.sleepers, "it runs")
+    assert "OnlinePending" in box.shown().replace(" ", "")
+    (box.folder / "well").touch()
+    box.wait("Online")
+    (box.folder / "well").unlink()
+    box.wait("Failed")
+    assert "health check fails: cat: can't open" in box.do("logs") and not box.sleepers()
+
+
+@pytest.mark.parametrize(("wrong", "told"), [
+    ('Options={"HostConfig": {"RestartPolicy": {"Name": "always"}}}', "only the cluster may start"),
+    ('Options={"hostconfig": {}}', "HostConfig in another case"),
+    ("Options=--privileged", "Options is no JSON object"),
+    ("Command=echo 'a", "quote that is not closed"),
+    ("Ports=80/tcp", "is not [ADDRESS:]OUTSIDE:INSIDE"),
+    ("Volumes=/not/mounted:/data", "/not/mounted of Volumes does not exist"),
+    ("Socket=/tmp/none", "cannot reach the engine at /tmp/none"),
+    pytest.param("Command=/nonesuch", "/nonesuch", marks=long),
+])
+def test_a_wrong_property_is_named(engine, wrong, told):
+    assert told in Box(engine, wrong).failure()
+
+
+@long
+def test_its_image_is_pulled_as_the_policy_says(engine):
+    node = engine.host
+    node.write("/tmp/registry.py", (pathlib.Path(__file__).parent / "registry.py").read_text())
+    node.sh("systemd-run -u registry /usr/bin/python3 /tmp/registry.py")
+    wait_for(node.path("/tmp/registry.listens").exists, "the registry listens")
+    box = Box(engine, "Image=127.0.0.1:5000/made/up", "Pull=never")
+    assert "is not on this node" in box.failure()
+    box.do("set", "Pull=missing")
+    box.do("online")
+    wait_for(lambda: "cannot pull the image" in box.shown(), "the registry refuses")
+    box.do("set", "RegistryLogin=me:secret")
+    box.online().do("offline", "--wait")
+    node.sh("systemctl stop registry")
+    box.do("set", "Pull=always")
+    assert "this node's copy is used" in box.online().do("logs")
+
+
+# ------------------------------------------------------------- found running
+
+
+def run_by_hand(box, labels):
+    body = {"Image": IMAGE, "Cmd": ["/bin/sleep", "1000"], "Labels": labels,
+            "HostConfig": {"NetworkMode": "none"}}
+    box.engine.api("POST", f"/containers/create?name={box.container}",
+                   f"-H 'Content-Type: application/json' -d '{json.dumps(body)}'")
+    box.engine.api("POST", f"/containers/{box.container}/start")
+    return box.engine.inspect(box.container)["State"]["Pid"]
+
+
+def test_a_container_of_somebody_else_is_refused_and_left_alone(engine):
+    box = Box(engine)
+    pid = run_by_hand(box, {})
+    assert "has not made for this resource" in box.failure()
+    assert engine.inspect(box.container)["State"]["Pid"] == pid and box.starts() == 0
+
+
+@long
+def test_its_own_container_with_another_configuration_is_replaced(engine):
+    labels = engine.inspect(Box(engine).online().container)["Config"]["Labels"]
+    box = Box(engine)
+    pid = run_by_hand(box, {**labels, "holdfast.resource": box.name})
+    box.online()
+    assert not box.node.succeeds(f"kill -0 {pid}")
+
+
+def test_a_new_driver_takes_over_what_the_last_one_has_started(engine):
+    box = Box(engine, "WaitUntilHealthy=1", Healthcheck=CHECK)
+    box.do("online")
+    wait_for(lambda: "hello" in box.do("logs"), "it runs")
+    box.kill_driver()
+    (box.folder / "well").touch()
+    assert "taken over" in box.wait("Online")
+    assert box.starts() == 1 and box.do("logs").count("hello") == 1
+
+
+# --------------------------------------------------------- never on two nodes
+
+
+def test_it_runs_and_stops_without_its_engine_and_cannot_be_started_again(engine):
+    box = Box(engine, "IsAlivePollInterval=100").online()
+    engine.signal("STOP")
+    try:
+        box.kill_driver()
+        wait_for(lambda: "health is unknown" in box.do("logs"), "the engine is missed")
+        assert box.sleepers() and '"Online"' in box.shown()
+        box.node.sh(f"kill -KILL {box.node.pids(f'^hf-guardian: {box.name}$')[0]}")
+        wait_for(lambda: not box.sleepers(), "the container is killed")
+        box.wait("Failed")
+    finally:
+        engine.signal("CONT")
+    assert "permit" in engine.api("POST", f"/containers/{box.container}/start")
+    assert box.starts() == 1
+
+
+@long
+def test_an_engine_that_restarts_is_no_failure_and_loses_no_output(engine):
+    script = "echo one; sleep NUMBER & until test -e /box/go; do sleep 0.05; done; echo two; wait"
+    box = Box(engine, "IsAlivePollInterval=100", script=script).online()
+    wait_for(lambda: "one" in box.do("logs"), "it has printed")
+    sleepers = box.sleepers()
+    engine.host.sh(f"systemctl restart {engine.unit}")
+    (box.folder / "go").touch()
+    wait_for(lambda: "two" in box.do("logs").splitlines(), "its output is copied again")
+    assert box.do("logs").splitlines().count("one") == 1
+    assert box.sleepers() == sleepers and '"Online"' in box.shown()
+
+
+@pytest.mark.parametrize("verb", ["create", "start"])
+def test_an_engine_that_wakes_up_in_a_start_does_not_run_it(engine, verb):
+    """Before "create" only the permit is in the way, before "start" only the hold on the process or
+    its cgroup: the clean-up, which would remove the container, is kept from the engine."""
+    node, socket = engine.host, pathlib.Path(engines.SOCKETS[engine.kind])
+    link = node.path(f"/tmp/{verb}.sock")
+    link.symlink_to(socket)
+    box = Box(engine, f"Socket=/tmp/{verb}.sock")
+    engine.hang_at(verb)
+    box.do("online")
+    engine.await_hang(verb)
+    link.unlink()
+    box.do("fail")
+    if (engine.kind, verb) == ("podman", "start"):  # Its process is held already.
+        box.wait("Failed")
+    else:
+        wait_for(lambda: "cannot remove the container yet" in box.do("logs"), "the holds are ended")
+        assert '"Failed"' not in box.shown()
+    engine.wake()
+    # The engine answers this only when the start is over.
+    assert not engine.inspect(box.container)["State"]["Running"]
+    link.symlink_to(socket)
+    box.wait("Failed")
+    assert box.starts() == 0
+
+
+@long
+def test_with_the_pid_namespace_of_the_host_all_its_processes_end(engine):
+    box = Box(engine, HostConfig={"PidMode": "host"}).online()
+    engine.signal("STOP")
+    try:
+        box.node.sh("kill -STOP $(pgrep -x 'conmon|containerd-shim')")
+        box.do("fail")
+        box.wait("Failed")
+        assert not box.sleepers()
+    finally:
+        box.node.sh("kill -CONT $(pgrep -x 'conmon|containerd-shim')")
+        engine.signal("CONT")
+
+
+@long
+def test_it_is_ended_after_all_of_holdfast_was_killed(engine):
+    box = Box(engine).online()
+    sleepers = box.sleepers()
+    pids = " ".join(map(str, box.node.pids("holdfast-monitor|hf-guardian|drivers/container")))
+    box.node.sh(f"kill -STOP {pids}; kill -KILL {pids}")
+    wait_for(lambda: not set(sleepers) & set(box.sleepers()), "it is killed")
+    box.node.wait("node", "n1", "Up")
+
+
+@long
+@pytest.mark.parametrize("kind", KINDS)
+def test_a_node_that_is_cut_off_ends_it_before_another_starts_it(kind):
+    script = "while :; do echo $HOLDFAST_TOKEN >>/box/tokens; sleep 0.02; done"
+    with cluster(3, lease_ms=3000) as nodes:
+        all_engines = {node.name: Engine(node, kind) for node in nodes}
+        box = Box(all_engines["n1"], "Volumes=/shared:/box", "RestartAction=2", script=script)
+        box.node.holdfast("group", "online", f"g{box.name}", "--wait")
+        owner = all_engines[box.node.ask("group", "show", f"g{box.name}")["owner"]]
+        file = box.node.path("/shared/tokens")
+        wait_for(lambda: file.exists() and file.read_text(), "it writes")
+        owner.signal("STOP")
+        owner.host.cut()
+        first = file.read_text().split()[0]
+        wait_for(lambda: sum(token != first for token in file.read_text().split()) > 20,
+                 "another node runs it", 60)
+        tokens = [int(token) for token in file.read_text().split()]
+        assert tokens == sorted(tokens)
