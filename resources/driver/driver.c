@@ -185,6 +185,20 @@ static bool read_order(struct driver *d, uint64_t offset)
 
 /* ------------------------------------------------------------------- serving */
 
+/* A resource that stays online goes on as its first order says: later calls must not see the
+ * instruction and the destination of a stop that is over. */
+static enum driver_outcome stop(struct driver *d, const struct driver_ops *ops, uint64_t order)
+{
+    enum driver_outcome outcome;
+
+    if (!read_order(d, order))
+        return driver_fail(ERROR_INVALID_DATA, "its driver cannot read the order to stop");
+    outcome = ops->offline(d);
+    if (outcome == DRIVER_STAYS_ONLINE)
+        read_order(d, HOLDS_FIRST_ORDER);
+    return outcome;
+}
+
 static enum driver_outcome carry_out(struct driver *d, const struct driver_ops *ops,
                                      const struct driver_call *call)
 {
@@ -194,9 +208,7 @@ static enum driver_outcome carry_out(struct driver *d, const struct driver_ops *
     case DRIVER_FIND:
         return ops->find(d);
     case DRIVER_OFFLINE:
-        if (!read_order(d, call->order))
-            return driver_fail(ERROR_INVALID_DATA, "its driver cannot read the order to stop");
-        return ops->offline(d);
+        return stop(d, ops, call->order);
     case DRIVER_LOOKS_ALIVE:
     case DRIVER_IS_ALIVE:
         return ops->check(d, call->verb == DRIVER_IS_ALIVE);

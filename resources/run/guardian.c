@@ -311,6 +311,11 @@ void guardian_stop(struct guardian *g, bool terminate)
     guardian_say(g, terminate ? GUARDIAN_TERMINATE : GUARDIAN_STOP_SOFTLY, 0);
 }
 
+void guardian_go_on(struct guardian *g)
+{
+    guardian_say(g, GUARDIAN_GO_ON, 0);
+}
+
 void guardian_kill(struct guardian *g)
 {
     guardian_say(g, GUARDIAN_KILL, 0);

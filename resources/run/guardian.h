@@ -124,6 +124,9 @@ void guardian_set_undo(struct guardian *g, uint32_t undo_ms);
 /* Stop in good order: processes that outlive the main process may go on until guardian_kill(). With
  * `terminate`, send SIGTERM to the main process's group now. */
 void guardian_stop(struct guardian *g, bool terminate);
+/* Take back guardian_stop(g, false), because the service runs on. Otherwise the guardian of a
+ * frozen monitor would begin to end the service only when its budget is used up. */
+void guardian_go_on(struct guardian *g);
 /* Kill everything, and then run STOP, even if it has run before: that run may have relied on the
  * main process to clean up, but the main process was killed. */
 void guardian_kill(struct guardian *g);

@@ -54,6 +54,9 @@ static void obey(struct warden *w, const struct guardian_request *r)
     case GUARDIAN_STOP_SOFTLY:
         w->stopping = true;
         return;
+    case GUARDIAN_GO_ON:
+        w->stopping = false;
+        return;
     case GUARDIAN_TERMINATE:
         w->stopping = true;
         w->terminated = true;

@@ -17,6 +17,7 @@ enum guardian_order {
     GUARDIAN_KILL_DRIVER,
     GUARDIAN_REST,     /* Rely on the alarm (lease_end.h). A guardian begins as a lookout. */
     GUARDIAN_LOOK_OUT, /* Be a lookout again. */
+    GUARDIAN_GO_ON,    /* Take back GUARDIAN_STOP_SOFTLY. */
 };
 
 struct guardian_request {

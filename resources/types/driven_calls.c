@@ -82,6 +82,7 @@ static void hear_trouble(struct handler *h, const struct driver_message *m)
 {
     if (m->value == DRIVER_STAYS_ONLINE && h->state == DRIVEN_STOPPING) {
         h->state = DRIVEN_ONLINE;
+        guardian_go_on(h->guardian);
         driven_call_next(h);
         driven_status(h, HANDLER_STAYS_ONLINE, m->code, m->text);
     } else if (m->value == DRIVER_ENDED && h->state == DRIVEN_ONLINE) {
