@@ -207,6 +207,7 @@ static const char *resource_fault(const struct cluster *c, const struct resource
     MUST(!res->maintenance || res->state == RESOURCE_ONLINE || res->state == RESOURCE_FAILED ||
          res->state == RESOURCE_ONLINE_PENDING);
     MUST(resource_runs(r) || res->in_force_count == 0);
+    MUST(resource_runs(r) || res->obstacle == NULL);
     MUST(res->was_persistent == 0 || g->group.operation.kind != OPERATION_NONE);
     MUST(res->was_persistent <= 3 && res->persistent >= -1 && res->persistent <= 1);
     MUST(res->restart_at_ms == 0 || (res->state == RESOURCE_FAILED && r->plan == PLAN_NONE));
@@ -233,7 +234,7 @@ static const char *operation_empty_fault(const struct operation *op)
     MUST(op->since_ms == 0 && op->instructions_len == 0);
     MUST(op->cause == CAUSE_NONE && op->source == 0);
     MUST(!op->queued && op->wait == CAUSE_NONE && !op->returning && !op->cancelled);
-    MUST(op->code == 0 && !op->was_persistent_online);
+    MUST(op->code == 0 && !op->was_persistent_online && !op->stayed);
     return NULL;
 }
 
@@ -247,7 +248,7 @@ static const char *operation_common_fault(const struct cluster *c, const struct 
     MUST(op->resource == 0 || (r != NULL && r->resource.group == &g->group));
     MUST(op->instructions_len <= INSTRUCTIONS_BYTES_MAX);
     MUST(op->queued == (op->wait != CAUSE_NONE));
-    MUST(!op->queued || (!op->returning && !op->cancelled && op->code == 0));
+    MUST(!op->queued || (!op->returning && !op->cancelled && !op->stayed && op->code == 0));
     return NULL;
 }
 
@@ -271,7 +272,7 @@ static const char *operation_fault(const struct cluster *c, const struct group_r
         return NULL;
     MUST(op->target == 0 || find_node(c, op->target) != NULL);
     MUST(!op->returning || op->kind == OPERATION_MOVE);
-    MUST((op->returning || op->cancelled) == (op->code != 0));
+    MUST((op->returning || op->cancelled || op->stayed) == (op->code != 0));
     MUST(node_is_up(g->owner));
     MUST(operation_is_busy(g)); /* Else the operation would never end. */
     return NULL;

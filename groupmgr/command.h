@@ -76,8 +76,14 @@ enum report_event {
     REPORT_CANNOT_ONLINE_ANYWHERE, /* Failed, and would fail again on every node. */
     REPORT_EMBEDDED_FAILURE,       /* The resource runs; something within it failed. */
     REPORT_EMBEDDED_RECOVERED,     /* The part that had failed is well again. */
+    /* Since OUTCOMES_LEVEL. */
+    REPORT_STAYS_ONLINE, /* The resource could not be stopped, and works on. */
+    REPORT_ENDED,        /* The resource has stopped by itself; nothing of it runs any more. */
+    REPORT_OBSTACLE,     /* The end of the resource waits for `text`; NULL: no longer. */
     REPORT_EVENT_END
 };
+
+enum { OUTCOMES_LEVEL = 3 }; /* Builds that know only earlier levels cannot read these reports. */
 
 struct report {
     uint64_t resource;  /* Id. */

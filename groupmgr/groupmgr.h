@@ -49,6 +49,10 @@ bool resource_may_be_ending(const struct resource *r);
 /* Return whether the start of `r` is decided and only waits for its turn. */
 bool resource_will_start(const struct resource *r);
 
+/* Return whether `r`, which is OfflinePending, may run on if it cannot be stopped: its stop is a
+ * wish, not a must. */
+bool resource_may_stay(const struct resource *r);
+
 uint32_t node_status(const struct cluster *c, const struct node *n); /* enum node_status bits. */
 uint32_t group_status(const struct group *g);                        /* enum group_status bits. */
 /* Get how many more times `n` may be lost without an orderly stop before it is put in quarantine on

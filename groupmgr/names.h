@@ -201,6 +201,12 @@ enum cause {
     CAUSE_DAEMON_RESTARTED, /* The daemon restarted within its lease: its resources kept running. */
     CAUSE_RENAMED,
     CAUSE_LAPSE_MONITOR_KILLED, /* One more reason for a lost lease: see pulse_on_crash(). */
+    /* What handlers may say besides success and failure: see outcome.h. */
+    CAUSE_STAYED_ONLINE,  /* A resource could not be stopped, and runs on. */
+    CAUSE_MUST_NOT_STAY,  /* A resource could not be stopped, and is terminated. */
+    CAUSE_ENDED_ITSELF,   /* A resource has stopped by itself, in good order. */
+    CAUSE_PROVIDER_ENDED, /* A resource that it depends on has stopped by itself. */
+    CAUSE_END_HELD_UP,    /* A resource is being ended, and that waits for something. */
     CAUSE_COUNT
 };
 /* True if `cause` says why a node lost its lease. */

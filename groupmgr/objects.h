@@ -191,7 +191,8 @@ struct operation {
     enum cause wait;  /* Reason for the wait. */
     bool returning;   /* The move failed: the group goes back to its source. */
     bool cancelled;
-    uint32_t code;              /* Code of the failed move or cancelled operation; else 0. */
+    bool stayed;   /* A resource stayed online: the operation is being undone. */
+    uint32_t code; /* Code of an operation that has one of these three marks; else 0. */
     bool was_persistent_online; /* The group's persistent_online before the call. */
     uint8_t *instructions;      /* Property list, 16-bit layout; NULL if none. */
     size_t instructions_len;
@@ -279,6 +280,7 @@ struct resource {
     bool embedded_failure;       /* Something within it failed; only while it is Online. */
     uint32_t status_code;        /* Result of the last operation: 0 or why it failed. */
     const char *status_text;     /* The handler's words; may be NULL. */
+    char *obstacle;              /* Its owner is ending it, and waits for this; NULL: nothing. */
     struct resource **providers; /* Resources that it depends on, each once. */
     unsigned provider_count;
     uint32_t *expression; /* Over `providers`; NULL: all of them. */
@@ -325,7 +327,7 @@ struct resource {
  *
  * The owner's reports end the pending states. Each report has the number `operation` of the start
  * or stop that it is about. A report OFFLINE or FAILED says that nothing of the resource runs any
- * more. */
+ * more. A resource that stays online goes on under the number of the stop. */
 
 const char *operation_kind_name(enum operation_kind k); /* "offline"; OPERATION_NONE: "none". */
 

@@ -159,7 +159,7 @@ static uint32_t running_check(const struct group_record *g, struct reply *reply)
     if (op->cancelled)
         return refuse(reply, ERROR_INVALID_STATE, "%s: %s is cancelled already", name,
                       operation_kind_name(op->kind));
-    if (op->returning)
+    if (op->returning || op->stayed)
         return refuse(reply, ERROR_INVALID_STATE, "%s is on its way back", name);
     if (op->kind == OPERATION_MOVE && !operation_is_leaving(g))
         return refuse(reply, ERROR_INVALID_STATE, "%s has arrived at %s", name,

@@ -4,10 +4,13 @@
  * speaks of the present life of the resource. All others are out of date and ignored without an
  * error: monitors repeat a report until it is applied. */
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "groupmgr/commands/handlers.h"
 #include "groupmgr/rules/failure.h"
+#include "groupmgr/rules/outcome.h"
+#include "groupmgr/state/digest.h"
 #include "groupmgr/state/predicates.h"
 #include "groupmgr/state/record.h"
 #include "groupmgr/state/transition.h"
@@ -83,6 +86,34 @@ static void report_embedded_recovered(struct cluster *c, struct resource_record 
     resource_note(c, r, CAUSE_EMBEDDED_RECOVERED);
 }
 
+/* Record an event only for the first obstacle: a handler may change its words again and again. */
+static void report_obstacle(struct cluster *c, struct resource_record *r, const char *text)
+{
+    bool first = r->resource.obstacle == NULL;
+
+    free(r->resource.obstacle);
+    r->resource.obstacle = xstrdup(text);
+    digest_touch(c, &r->tracked);
+    if (first && text != NULL)
+        resource_note(c, r, CAUSE_END_HELD_UP);
+}
+
+static void report_outcome(struct cluster *c, struct resource_record *r,
+                           const struct report *report)
+{
+    char buf[REPORT_TEXT_BYTES_MAX + 1];
+    const char *text = report_text(report, buf);
+
+    if (c->level < OUTCOMES_LEVEL || !resource_runs(r))
+        return;
+    if (report->event == REPORT_OBSTACLE)
+        report_obstacle(c, r, text);
+    else if (report->event == REPORT_ENDED)
+        resource_ends(c, r, text);
+    else if (r->resource.state == RESOURCE_OFFLINE_PENDING)
+        resource_stays(c, r, report->code != 0 ? report->code : ERROR_RESOURCE_FAILED, text);
+}
+
 static void report_count(struct cluster *c, struct resource_record *r, const struct report *report)
 {
     static const enum cause causes[] = {
@@ -118,6 +149,11 @@ static void report_count(struct cluster *c, struct resource_record *r, const str
         break;
     case REPORT_EMBEDDED_RECOVERED:
         report_embedded_recovered(c, r);
+        break;
+    case REPORT_STAYS_ONLINE:
+    case REPORT_ENDED:
+    case REPORT_OBSTACLE:
+        report_outcome(c, r, report);
         break;
     case REPORT_EVENT_END:
         break;

@@ -233,6 +233,8 @@ static bool drain_move_group(struct cluster *c, struct node_record *n, struct gr
 
 static enum cause remain_cause(const struct node_record *n, const struct group_record *g)
 {
+    if (g->group.drain_failed && g->group.why.cause == CAUSE_STAYED_ONLINE)
+        return CAUSE_STAYED_ONLINE;
     if (g->group.drain_failed)
         return CAUSE_RETURNED;
     return drain_lets_remain(n) && group_is_locked(g) ? CAUSE_LOCKED : CAUSE_NO_OTHER_NODE;

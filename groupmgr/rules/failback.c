@@ -54,6 +54,12 @@ void failback_due(struct cluster *c, struct group_record *g)
     wish_plan(c, g);
 }
 
+void failback_forget(struct cluster *c, struct group_record *g)
+{
+    failback_set(c, g, 0);
+    group_drained_from(c, g, 0);
+}
+
 void failback_replan(struct cluster *c, struct group_record *g)
 {
     assert(group_set_has(&c->wishes, g) == (g->group.failback_at_ms != 0));

@@ -28,5 +28,7 @@ void failback_run(struct cluster *c, struct node_record *n);
 /* Move groups back to `n`, which was resumed. `type` selects the groups that were drained from `n`,
  * the groups that prefer `n`, or none. */
 void failback_resume(struct cluster *c, struct node_record *n, enum node_resume_type type);
+/* Give up the group's failback, and its return to a node that was drained. */
+void failback_forget(struct cluster *c, struct group_record *g);
 
 #endif

@@ -120,6 +120,8 @@ void operation_end(struct cluster *c, struct group_record *g)
     enum cause cause =
         g->group.operation.id == c->index ? g->group.operation.cause : CAUSE_OPERATION_ENDED;
 
+    if (g->group.operation.stayed)
+        cause = CAUSE_STAYED_ONLINE;
     g->ended_code = operation_failure(g);
     operation_clear(g);
     wanted_settle(c, g);

@@ -162,6 +162,13 @@ static const struct {
     [CAUSE_RENAMED] = {"renamed", "a client gave it another name"},
     [CAUSE_LAPSE_MONITOR_KILLED] = {"lapse-monitor-killed",
                                     "its monitor was killed, and it stayed out of the cluster"},
+    [CAUSE_STAYED_ONLINE] = {"stayed-online", "a stop has failed: what ran before runs on"},
+    [CAUSE_MUST_NOT_STAY] = {"must-not-stay",
+                             "it could not be stopped, and must not run on: it is terminated"},
+    [CAUSE_ENDED_ITSELF] = {"ended-itself", "it has stopped by itself, in good order"},
+    [CAUSE_PROVIDER_ENDED] = {"provider-ended",
+                              "something that it depends on has stopped by itself"},
+    [CAUSE_END_HELD_UP] = {"end-held-up", "it is being ended, and that takes long"},
 };
 
 const char *cause_name(enum cause c)

@@ -411,6 +411,7 @@ static void resource_free(struct cluster *c, struct resource_record *r)
     event_name_free(&c->events, r->resource.name);
     free(r->resource.type);
     resource_set_text(&r->resource, NULL);
+    free(r->resource.obstacle);
     free(r->resource.providers);
     free(r->resource.expression);
     free(r->resource.possible);

@@ -35,6 +35,7 @@ static void operation_read(struct field_reader *group, const char *key, struct o
     op->wait = (enum cause)read_uint(&r, "wait", CAUSE_COUNT - 1);
     op->returning = read_bool(&r, "returning");
     op->cancelled = read_bool(&r, "cancelled");
+    op->stayed = read_bool(&r, "stayed");
     op->code = read_u32(&r, "code");
     op->was_persistent_online = read_bool(&r, "was_persistent_online");
     instructions = read_bin(&r, "instructions", &op->instructions_len);
@@ -226,6 +227,7 @@ static bool resource_read_life(struct field_reader *r, struct resource_record *r
     res->embedded_failure = read_bool(r, "embedded_failure");
     res->status_code = read_u32(r, "status_code");
     resource_set_text(res, read_str(r, "status_text"));
+    res->obstacle = xstrdup(read_str(r, "obstacle"));
     record->plan = (enum plan)read_uint(r, "plan", PLAN_CYCLE);
     record->plan_cause = (enum cause)read_uint(r, "plan_cause", CAUSE_COUNT - 1);
     record->waits = read_bool(r, "waits");

@@ -139,6 +139,7 @@ static void operation_fields(const void *object, struct field_writer *w)
     field_uint(w, "wait", (uint64_t)op->wait);
     field_bool(w, "returning", op->returning);
     field_bool(w, "cancelled", op->cancelled);
+    field_bool(w, "stayed", op->stayed);
     field_uint(w, "code", op->code);
     field_bool(w, "was_persistent_online", op->was_persistent_online);
     field_bin(w, "instructions", op->instructions, op->instructions_len);
@@ -236,6 +237,7 @@ static void resource_fields(const void *object, struct field_writer *w)
     field_bool(w, "embedded_failure", r->embedded_failure);
     field_uint(w, "status_code", r->status_code);
     field_str(w, "status_text", r->status_text);
+    field_str(w, "obstacle", r->obstacle);
     field_uint(w, "plan", (uint64_t)record->plan);
     field_uint(w, "plan_cause", (uint64_t)record->plan_cause);
     field_bool(w, "waits", record->waits);

@@ -73,8 +73,8 @@ static const unsigned resource_next[] = {
 };
 #undef TO
 
-/* True for causes that end all that runs on a node. Only then may a resource become Offline without
- * having been told to stop. */
+/* True for causes that end all that runs on a node. Their resources become Offline without having
+ * been told to stop. */
 static bool ends_lives(enum cause cause)
 {
     return cause == CAUSE_NODE_LEASE_EXPIRED || cause == CAUSE_NODE_STOPPED ||
@@ -87,6 +87,10 @@ static bool resource_may_enter(const struct resource_record *r, enum resource_st
 {
     if (next == RESOURCE_OFFLINE && ends_lives(cause))
         return r->resource.state != RESOURCE_OFFLINE;
+    if (next == RESOURCE_OFFLINE && cause == CAUSE_ENDED_ITSELF)
+        return resource_runs(r);
+    if (next == RESOURCE_ONLINE && cause == CAUSE_STAYED_ONLINE)
+        return r->resource.state == RESOURCE_OFFLINE_PENDING;
     return (resource_next[SLOT(r->resource.state)] & (1u << SLOT(next))) != 0;
 }
 
@@ -117,6 +121,10 @@ static void resource_event(struct cluster *c, const struct resource_record *r,
     if (!resource_is_pending(r)) { /* Tell how the start or stop ended, or why it failed. */
         e.code = res->status_code;
         e.text = (char *)(uintptr_t)res->status_text;
+    }
+    if (cause == CAUSE_END_HELD_UP) {
+        e.code = 0;
+        e.text = res->obstacle;
     }
     event_record(c, &e);
 }
@@ -155,6 +163,8 @@ static void resource_move(struct cluster *c, struct resource_record *r, enum res
     if (!resource_runs(r)) {
         res->terminate = false;
         in_force_forget(res);
+        free(res->obstacle);
+        res->obstacle = NULL;
     }
     /* A plan is done once its state is reached. */
     if (!resource_runs(r))
@@ -191,6 +201,14 @@ void resource_enter_failed(struct cluster *c, struct resource_record *r, enum ca
                            uint32_t code, const char *text)
 {
     resource_move(c, r, RESOURCE_FAILED, cause, code, text);
+}
+
+void resource_enter_outcome(struct cluster *c, struct resource_record *r, enum cause cause,
+                            uint32_t code, const char *text)
+{
+    assert(cause == CAUSE_STAYED_ONLINE || cause == CAUSE_ENDED_ITSELF);
+    resource_move(c, r, cause == CAUSE_STAYED_ONLINE ? RESOURCE_ONLINE : RESOURCE_OFFLINE, cause,
+                  code, text);
 }
 
 void resource_note(struct cluster *c, struct resource_record *r, enum cause cause)

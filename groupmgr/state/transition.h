@@ -18,6 +18,10 @@ void resource_enter_reported(struct cluster *c, struct resource_record *r, enum 
 /* As resource_enter() to Failed, with the reason. `text` is copied and may be NULL. */
 void resource_enter_failed(struct cluster *c, struct resource_record *r, enum cause cause,
                            uint32_t code, const char *text);
+/* As resource_enter() to Online for CAUSE_STAYED_ONLINE, and to Offline for CAUSE_ENDED_ITSELF.
+ * `text` is copied and may be NULL. */
+void resource_enter_outcome(struct cluster *c, struct resource_record *r, enum cause cause,
+                            uint32_t code, const char *text);
 void resource_note(struct cluster *c, struct resource_record *r, enum cause cause);
 void group_note(struct cluster *c, struct group_record *g, enum cause cause, const char *text);
 /* Record an event about the operation `op` of the group. */

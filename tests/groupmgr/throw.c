@@ -161,7 +161,7 @@ static void throw_report(const struct cluster *c, struct dice *d, struct throw *
         if (r->state == RESOURCE_ONLINE_PENDING && roll(d, 4) > 0)
             report->event = REPORT_ONLINE;
         if (r->state == RESOURCE_OFFLINE_PENDING && roll(d, 4) > 0)
-            report->event = REPORT_OFFLINE;
+            report->event = roll(d, 5) == 0 ? REPORT_STAYS_ONLINE : REPORT_OFFLINE;
         if (r->state == RESOURCE_ONLINE && roll(d, 3) > 0)
             report->event = REPORT_UNLOCKED;
     }

@@ -267,6 +267,9 @@ static const struct {
     {"cannot-online-anywhere", REPORT_CANNOT_ONLINE_ANYWHERE},
     {"embedded-failure", REPORT_EMBEDDED_FAILURE},
     {"embedded-recovered", REPORT_EMBEDDED_RECOVERED},
+    {"stays-online", REPORT_STAYS_ONLINE},
+    {"ended", REPORT_ENDED},
+    {"obstacle", REPORT_OBSTACLE},
 };
 
 static enum report_event take_event(struct stage *s, struct words *w)

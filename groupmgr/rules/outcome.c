@@ -1,0 +1,196 @@
+#include "groupmgr/rules/outcome.h"
+
+#include "groupmgr/rules/dependency_order.h"
+#include "groupmgr/rules/failback.h"
+#include "groupmgr/rules/failure.h"
+#include "groupmgr/rules/transfer.h"
+#include "groupmgr/rules/wanted_state.h"
+#include "groupmgr/state/dependency.h"
+#include "groupmgr/state/digest.h"
+#include "groupmgr/state/predicates.h"
+#include "groupmgr/state/transition.h"
+
+/* ---------------------------------------------------------- wish or must */
+
+/* Return whether an operation with this cause may fail. The list names the wishes, so that a new
+ * cause is a must until somebody has thought about it. */
+static bool is_wish(enum cause cause)
+{
+    return cause == CAUSE_REQUESTED_OFFLINE || cause == CAUSE_REQUESTED_MOVE ||
+           cause == CAUSE_REQUESTED_ONLINE || cause == CAUSE_REQUESTED_RESTART ||
+           cause == CAUSE_DRAIN || cause == CAUSE_FAILBACK;
+}
+
+/* Return whether the stop of `r` is planned for the group's operation, and without force. */
+static bool stops_for_operation(const struct resource_record *r)
+{
+    enum cause cause = r->plan_cause;
+
+    return (r->plan & PLAN_STOP) != 0 && !r->resource.terminate &&
+           (cause == r->resource.group->operation.cause || cause == CAUSE_CANCELLED ||
+            cause == CAUSE_STAYED_ONLINE);
+}
+
+bool resource_may_stay(const struct resource *r)
+{
+    const struct group_record *g = group_record(r->group);
+    const struct operation *op = &g->group.operation;
+
+    return g->cluster->level >= OUTCOMES_LEVEL && operation_runs(op) &&
+           op->kind != OPERATION_FAILOVER && is_wish(op->cause) &&
+           stops_for_operation(resource_record(r)) && !r->fail_requested &&
+           !g->owner->node.leaving && resource_possible_on(r, g->group.owner);
+}
+
+/* ---------------------------------------------------------------- staying */
+
+/* Return whether `r` is Online and has not begun the stop that the operation has planned. */
+static bool awaits_stop(const struct resource_record *r)
+{
+    return r->resource.state == RESOURCE_ONLINE && stops_for_operation(r);
+}
+
+/* Return whether `r` supports its dependents once the operation is undone. Valid after
+ * mark_unprovided(). */
+static bool will_support(const struct resource_record *r)
+{
+    return resource_supports(r) ||
+           (awaits_stop(r) && r->visit != group_record(r->resource.group)->cluster->visit);
+}
+
+/* Mark the resources that must stop even if the operation is undone, since they have lost a
+ * provider meanwhile. Each of them may be a provider, so repeat until no more are marked. */
+static void mark_unprovided(struct cluster *c, struct group_record *g)
+{
+    bool marked;
+
+    c->visit++;
+    do {
+        marked = false;
+        for (unsigned i = 0; i < g->group.resource_count; i++) {
+            struct resource_record *r = resource_record(g->group.resources[i]);
+
+            if (r->visit == c->visit || !awaits_stop(r) || resource_is_provided(r, will_support))
+                continue;
+            r->visit = c->visit;
+            marked = true;
+        }
+    } while (marked);
+}
+
+/* Restore what was wanted before the operation. A resource that a client has forced offline
+ * meanwhile stays unwanted: that was a call of its own. */
+static void wanted_undo(struct cluster *c, struct group_record *g)
+{
+    const struct operation *op = &g->group.operation;
+
+    for (unsigned i = 0; i < g->group.resource_count; i++) {
+        struct resource_record *r = resource_record(g->group.resources[i]);
+
+        if (r->resource.persistent != 0 ||
+            (r->resource.id == op->resource && !r->resource.terminate))
+            continue;
+        r->resource.was_persistent = 0;
+        digest_touch(c, &r->tracked);
+    }
+    wanted_restore(c, g, op);
+}
+
+/* Plan that `r` is as it was before the operation. A stop that has begun is completed first. */
+static void plan_undo(struct cluster *c, struct resource_record *r)
+{
+    const struct resource *res = &r->resource;
+    uint64_t only = res->group->operation.resource;
+    bool back = resource_is_wanted(r) && resource_possible_on(res, res->group->owner);
+
+    if (awaits_stop(r) && r->visit != c->visit)
+        plan_set(c, r, PLAN_NONE, CAUSE_NONE);
+    else if (awaits_stop(r))
+        plan_set(c, r, back ? PLAN_CYCLE : PLAN_STOP, CAUSE_PROVIDER_FAILED);
+    else if (stops_for_operation(r))
+        plan_set(c, r, back ? PLAN_CYCLE : PLAN_STOP, CAUSE_STAYED_ONLINE);
+    else if (back && resource_runs(r) && r->plan == PLAN_STOP)
+        plan_set(c, r, PLAN_CYCLE, r->plan_cause);
+    else if (back && !resource_runs(r) && res->restart_at_ms == 0 && (only == 0 || only == res->id))
+        plan_set(c, r, PLAN_START, CAUSE_STAYED_ONLINE);
+}
+
+static void operation_undo(struct cluster *c, struct group_record *g, uint32_t code)
+{
+    struct operation *op = &g->group.operation;
+
+    op->stayed = true;
+    op->code = code;
+    wanted_undo(c, g);
+    if (operation_is_leaving(g))
+        operation_target(c, g, g->owner);
+    for (unsigned i = 0; i < g->group.resource_count; i++)
+        plan_undo(c, resource_record(g->group.resources[i]));
+    /* A drain or failback would otherwise try again at once, and for ever. */
+    if (op->cause == CAUSE_DRAIN && g->owner->node.drain != DRAIN_NOT_INITIATED)
+        g->group.drain_failed = true;
+    if (op->cause == CAUSE_FAILBACK)
+        failback_forget(c, g);
+}
+
+void resource_stays(struct cluster *c, struct resource_record *r, uint32_t code, const char *text)
+{
+    struct group_record *g = group_record(r->resource.group);
+    bool undone = g->group.operation.cancelled || g->group.operation.stayed;
+
+    mark_unprovided(c, g);
+    if (!resource_may_stay(&r->resource) ||
+        !resource_is_provided(r, undone ? resource_supports : will_support)) {
+        if (r->resource.terminate)
+            return;
+        r->resource.terminate = true;
+        resource_note(c, r, CAUSE_MUST_NOT_STAY);
+        return;
+    }
+    resource_enter_outcome(c, r, CAUSE_STAYED_ONLINE, code, text);
+    plan_set(c, r, PLAN_NONE, CAUSE_NONE);
+    if (!undone)
+        operation_undo(c, g, code);
+}
+
+/* ----------------------------------------------------------------- ending */
+
+/* Stop wanting `r` online, in a way that no cancelled operation undoes. If nothing else is wanted,
+ * the group is no longer wanted either. */
+static void unwant(struct cluster *c, struct resource_record *r)
+{
+    struct group_record *g = group_record(r->resource.group);
+
+    wanted_set(c, r, 0);
+    r->resource.was_persistent = 0;
+    for (unsigned i = 0; i < g->group.resource_count; i++)
+        if (resource_is_wanted(resource_record(g->group.resources[i])))
+            return;
+    g->group.persistent_online = false;
+}
+
+void resource_ends(struct cluster *c, struct resource_record *r, const char *text)
+{
+    const struct group *g = r->resource.group;
+
+    if ((r->plan & PLAN_STOP) != 0) { /* It was to stop anyway: go on with the plan. */
+        resource_enter_outcome(c, r, CAUSE_ENDED_ITSELF, 0, text);
+        return;
+    }
+    /* In maintenance no end is acted upon, and a failure that was asked for must come. */
+    if (r->resource.maintenance || r->resource.fail_requested) {
+        resource_fails(c, r, CAUSE_FAILED, ERROR_RESOURCE_NOT_ONLINE, text);
+        return;
+    }
+    resource_enter_outcome(c, r, CAUSE_ENDED_ITSELF, 0, text);
+    plan_set(c, r, PLAN_NONE, CAUSE_NONE);
+    unwant(c, r);
+    c->visit++;
+    mark_lost_dependents(c, r);
+    for (unsigned i = 0; i < g->resource_count; i++) {
+        struct resource_record *d = resource_record(g->resources[i]);
+
+        if (d->visit == c->visit && resource_runs(d) && (d->plan & PLAN_STOP) == 0)
+            plan_set(c, d, PLAN_CYCLE, CAUSE_PROVIDER_ENDED);
+    }
+}
