@@ -196,13 +196,15 @@ bool obstacles_explain(struct cli *cli, uint32_t code, const char *message, cons
     return true;
 }
 
-/* Get the reason why a drain with --remain leaves the group in place even if another node could
+/* Get the reason why a drain leaves the group in place even if another node could
  * take it: "app is locked; ", or "". */
 static const char *text_held(struct arena *a, const struct value *group)
 {
     const struct value *resources = value_get_array(group, "resources");
     const struct value *placed = value_get_map(value_get_map(group, "placement"), "why");
 
+    if (outcome_stayed(group) != NULL)
+        return arena_printf(a, "%s; ", text_stayed(a, outcome_stayed(group)));
     for (uint32_t i = 0; resources != NULL && i < resources->len; i++)
         if (value_is_true(&resources->items[i], "locked"))
             return arena_printf(a, "%s is locked; ", text_field(a, &resources->items[i], "name"));

@@ -50,6 +50,15 @@ const char *text_age(const struct cli *cli, struct arena *a, const struct value 
 /* Get the failure in the fields `code` and `text`: "disk is gone (1117 ERROR_IO_DEVICE)"; "" if
  * there is neither. */
 const char *text_failure(struct arena *a, const struct value *v);
+/* Get the resource that stayed online and so made the last operation of `object` fail. `object` is
+ * a group or that resource itself. NULL: the last operation did not fail in this way. */
+const struct value *outcome_stayed(const struct value *object);
+/* Get "resource vm could not be stopped, and runs on: no room for its state". */
+const char *text_stayed(struct arena *a, const struct value *resource);
+/* Returns whether the resource is Offline because it has stopped by itself. */
+bool outcome_has_ended(const struct value *resource);
+/* Get what an operator can do about `resource`, whose end on `node` waits for something. */
+const char *text_obstacle_remedy(struct arena *a, const char *resource, const char *node);
 /* Get what is planned for a resource that failed: "starts again in 3.0 s, try 2 of 3"; "" if
  * nothing is planned. */
 const char *text_recovery(struct arena *a, const struct value *resource);

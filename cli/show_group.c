@@ -92,6 +92,10 @@ static const char *text_note(struct arena *a, const struct value *resource)
     const char *note = text_failure(a, resource);
     static const char *const flags[] = {"maintenance", "locked"};
 
+    if (text_is_known(text_field(a, resource, "obstacle")))
+        note = arena_printf(a, "being ended: %s", text_field(a, resource, "obstacle"));
+    else if (outcome_stayed(resource) != NULL)
+        note = arena_printf(a, "could not be stopped: %s", note);
     for (size_t i = 0; i < sizeof flags / sizeof flags[0]; i++) {
         bool set = false;
         if (value_get_bool(resource, flags[i], &set) && set)

@@ -109,6 +109,11 @@ int run_resource_show(struct cli *cli)
     pairs_add(&t, "cause", text_field(a, r, "cause"));
     if (text_failure(a, r)[0] != '\0')
         pairs_add(&t, "last result", text_failure(a, r));
+    if (text_is_known(text_field(a, r, "obstacle"))) {
+        pairs_add(&t, "being ended", text_field(a, r, "obstacle"));
+        pairs_add(&t, "what helps",
+                  text_obstacle_remedy(a, text_field(a, r, "name"), text_field(a, r, "owner")));
+    }
     if (value_get_map(r, "verdict") != NULL)
         pairs_add(&t, "verdict", text_field(a, value_get_map(r, "verdict"), "cause_text"));
     if (text_recovery(a, r)[0] != '\0')

@@ -76,24 +76,28 @@ static bool is_at_rest(struct arena *a, const struct value *group)
     return !is_pending(text_field(a, group, "state"));
 }
 
-/* Find out whether the group of a resource is at rest: resources that depend on this one stop and
- * start with it, and may still be pending. */
+/* Get the group of a resource, or the group that `object` is. Resources that depend on a resource
+ * stop and start with it: they may still be pending, or may have stayed online. */
 static int look_at_group(struct wait *w, struct arena *a, const struct value *object,
-                         bool *ret_rest)
+                         const struct value **ret_group)
 {
-    const struct value *group;
     const char *name;
     struct call call;
 
-    *ret_rest = true;
+    *ret_group = object;
     if (!value_get_str(object, "group", SIZE_MAX, &name))
         return CLI_DONE;
     call_init(&call, "group.get", false);
     call_str(&call, "name", name);
-    int status = cli_call(w->cli, &call, w->about, a, &group);
-    if (status == CLI_DONE)
-        *ret_rest = is_at_rest(a, group);
-    return status;
+    return cli_call(w->cli, &call, w->about, a, ret_group);
+}
+
+/* Get the resource of `group` that stayed online against the operation; NULL: none did. */
+static const struct value *find_stayed(const struct wait *w, const struct value *group)
+{
+    const struct value *r = outcome_stayed(group);
+
+    return r != NULL && value_number(r, "operation") >= w->operation ? r : NULL;
 }
 
 /* Returns whether the cluster is about to restart the object or to fail it over. */
@@ -239,8 +243,10 @@ static int end_well(const struct wait *w, struct arena *a, const struct value *o
 }
 
 /* "resource db failed: disk is gone (1117 ERROR_IO_DEVICE)" for the first few resources that
- * failed; *ret_code is the code of the first. */
-static const char *list_failures(struct arena *a, const struct value *object, uint32_t *ret_code)
+ * failed, or that stopped by themselves after a start by command `since` or later; *ret_code is the
+ * code of the first. */
+static const char *list_failures(struct arena *a, const struct value *object, uint64_t since,
+                                 uint32_t *ret_code)
 {
     const struct value *resources = value_get_array(object, "resources");
     const char *list = "";
@@ -249,12 +255,14 @@ static const char *list_failures(struct arena *a, const struct value *object, ui
     for (uint32_t i = 0; resources != NULL && i < resources->len; i++) {
         const struct value *r = &resources->items[i];
         const char *failure = text_failure(a, r);
-        if (!value_is_str(value_get(r, "state"), "Failed") || ++count > FAILURES_SHOWN)
+        bool ended = outcome_has_ended(r) && value_number(r, "operation") >= since;
+        if ((!ended && !value_is_str(value_get(r, "state"), "Failed")) || ++count > FAILURES_SHOWN)
             continue;
         if (count == 1)
             value_get_u32(r, "code", ret_code);
-        list = arena_printf(a, "%s%sresource %s failed%s%s", list, count == 1 ? "" : "; ",
-                            text_field(a, r, "name"), failure[0] == '\0' ? "" : ": ", failure);
+        list = arena_printf(a, "%s%sresource %s %s%s%s", list, count == 1 ? "" : "; ",
+                            text_field(a, r, "name"), ended ? "stopped by itself" : "failed",
+                            failure[0] == '\0' ? "" : ": ", failure);
     }
     return count <= FAILURES_SHOWN
                ? list
@@ -317,11 +325,12 @@ static const char *text_past_failure(struct arena *a, const struct value *event)
 }
 
 /* Report that the operation did not end as requested. */
-static int end_badly(const struct wait *w, struct arena *a, const struct value *object)
+static int end_badly(const struct wait *w, struct arena *a, const struct value *object,
+                     const struct value *stayed)
 {
     const struct change *change = w->change;
     uint32_t code = 0;
-    const char *failures = list_failures(a, object, &code);
+    const char *failures = list_failures(a, object, w->operation, &code);
     const char *asked = change->want[0] == '\0' ? "moved" : change->want;
     const struct value *resources = value_get_array(object, "resources");
     const char *message, *look = text_look(w, a, object);
@@ -329,6 +338,10 @@ static int end_badly(const struct wait *w, struct arena *a, const struct value *
 
     if (resources != NULL && resources->len == 0 && strcmp(change->want, "Online") == 0)
         failures = "it has no resources";
+    if (stayed != NULL) {
+        failures = text_stayed(a, stayed);
+        value_get_u32(stayed, "code", &code);
+    }
     if (failures[0] == '\0') {
         failures = text_failure(a, object);
         value_get_u32(object, "code", &code);
@@ -338,7 +351,9 @@ static int end_badly(const struct wait *w, struct arena *a, const struct value *
         look = arena_printf(a, "%s; holdfast resource logs %s --node %s", look,
                             text_field(a, past, "name"), text_field(a, past, "node"));
     }
-    if (change->owner != NULL)
+    if (stayed != NULL && is_as_asked(w, a, object))
+        asked = "restarted";
+    else if (change->owner != NULL)
         asked = arena_printf(a, "%s%son %s", change->want, change->want[0] == '\0' ? "" : " ",
                              change->owner);
     message = arena_printf(a, "%s on %s after %s, not %s%s%s", text_field(a, object, "state"),
@@ -364,20 +379,25 @@ static int end_late(const struct wait *w, struct arena *a, const struct value *o
 static bool wait_step(struct wait *w, int *ret_status)
 {
     struct timespec pause = {.tv_nsec = POLL_MS * 1000000L};
-    const struct value *object;
+    const struct value *object, *group = NULL;
     struct arena a = {0}; /* For this poll only: a wait may be long. */
     bool over = true, ended = false, rest = true;
 
     *ret_status = wait_poll(w, &a, &object);
     if (*ret_status == CLI_DONE && (ended = has_ended(w, &a, object)))
-        *ret_status = look_at_group(w, &a, object, &rest);
+        *ret_status = look_at_group(w, &a, object, &group);
+    if (*ret_status == CLI_DONE && ended)
+        rest = is_at_rest(&a, group);
     w->restless = ended && !rest;
     if (*ret_status != CLI_DONE) {
         live_clear(w);
     } else if (ended && rest) {
+        const struct value *stayed = find_stayed(w, group);
+
         live_clear(w);
-        *ret_status =
-            is_as_asked(w, &a, object) ? end_well(w, &a, object) : end_badly(w, &a, object);
+        *ret_status = stayed == NULL && is_as_asked(w, &a, object)
+                          ? end_well(w, &a, object)
+                          : end_badly(w, &a, object, stayed);
     } else if (w->cli->deadline_ms != 0 && clock_boot_ms() + POLL_MS >= w->cli->deadline_ms) {
         live_clear(w);
         *ret_status = end_late(w, &a, object);

@@ -5,7 +5,10 @@
  * A dead node still shows as Up, and its groups as Online, until its lease is over. After a power
  * cut of all nodes, this lasts until one lease period after a new leader is elected. So if the
  * object already has such a state when the wait begins, the wait ends only after the node has
- * renewed its lease. */
+ * renewed its lease.
+ *
+ * A resource that could not be stopped stays where it is, and nothing tries again. So a wait for it
+ * to be Offline or on another node fails at once. */
 #include <string.h>
 #include <time.h>
 
@@ -15,7 +18,11 @@
 #include "cli/call.h"
 #include "cli/output.h"
 
-enum { POLL_MS = 100 };
+enum {
+    POLL_MS = 100,
+    /* A stop that failed longer ago than this has nothing to do with a wait that begins now. */
+    STAYED_LATELY_MS = 10000,
+};
 
 /* The state that a command waits for, and the object that must reach it. */
 struct goal {
@@ -253,6 +260,29 @@ static int tell_reached(struct cli *cli, const struct goal *g, struct arena *a,
     return CLI_DONE;
 }
 
+/* Get the resource that has just stayed online, and so keeps `v` from the goal; NULL: none. */
+static const struct value *find_stayed(const struct goal *g, struct arena *a, const struct value *v)
+{
+    const struct value *r = g->state != NULL && v->type == VALUE_MAP ? outcome_stayed(v) : NULL;
+
+    if (r == NULL || value_get_map(v, "operation") != NULL ||
+        value_number(v, "since_ms") + STAYED_LATELY_MS < clock_wall_ms())
+        return NULL;
+    return strcmp(g->state, "Offline") == 0 || !is_on(g, text_field(a, v, "owner")) ? r : NULL;
+}
+
+static int tell_stayed(struct cli *cli, const struct goal *g, struct arena *a,
+                       const struct value *v)
+{
+    const struct value *r = outcome_stayed(v);
+
+    cli_report(cli, g->about, (uint32_t)value_number(r, "code"),
+               arena_printf(a, "%s; waited for: %s; %s", how_it_is(g, a, v), goal_text(g, a),
+                            text_stayed(a, r)),
+               arena_printf(a, "holdfast why %s", cli->operand));
+    return CLI_FAILED;
+}
+
 static int wait_for(struct cli *cli, struct goal *g)
 {
     const struct timespec pause = {.tv_nsec = POLL_MS * 1000000L};
@@ -265,13 +295,14 @@ static int wait_for(struct cli *cli, struct goal *g)
         struct arena a = {0};
         int status = look(cli, g, true, &a, &v);
         bool reached = status == CLI_DONE && is_reached(g, &a, v);
+        bool settled = reached || (status == CLI_DONE && find_stayed(g, &a, v) != NULL);
 
         /* An object that gets its state during the wait needs no proof: its node has reported
          * that state. */
-        if (!reached)
+        if (!settled)
             proof = (struct proof){.given = status == CLI_DONE && v->type != VALUE_ARRAY};
-        if (reached && is_believed(cli, g, &proof, &a, v)) {
-            status = tell_reached(cli, g, &a, v, begun_ms);
+        if (settled && is_believed(cli, g, &proof, &a, v)) {
+            status = reached ? tell_reached(cli, g, &a, v, begun_ms) : tell_stayed(cli, g, &a, v);
             arena_release(&a);
             return status;
         }

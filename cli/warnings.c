@@ -241,6 +241,20 @@ static void find_votes(const struct finder *f, const struct value *status,
 
 /* ----------------------------------------------------------- groups, resources */
 
+static void find_obstacle(const struct finder *f, const struct value *group)
+{
+    const struct value *obstacle = value_get_map(group, "obstacle");
+    const char *name = text_field(f->a, obstacle, "resource");
+    const char *owner = text_field(f->a, group, "owner");
+
+    if (obstacle != NULL)
+        add(f, STYLE_BAD,
+            arena_printf(f->a, "resource %s of group %s is being ended on %s, and %s", name,
+                         text_field(f->a, group, "name"), owner,
+                         text_field(f->a, obstacle, "text")),
+            text_obstacle_remedy(f->a, name, owner));
+}
+
 static void find_group(const struct finder *f, const struct value *group)
 {
     const char *name = text_field(f->a, group, "name"), *state = text_state(f->a, group, "state");
@@ -250,6 +264,7 @@ static void find_group(const struct finder *f, const struct value *group)
     bool wanted = strcmp(text_persistent(f->a, group), "Online") == 0;
     uint64_t ending_ms = 0;
 
+    find_obstacle(f, group);
     if (value_get_uint(group, "ending_at_ms", &ending_ms) && ending_ms != 0)
         add(f, STYLE_BUSY,
             arena_printf(f->a,

@@ -45,7 +45,9 @@ static bool is_remarkable(const struct story *s, const struct value *r)
     return strcmp(text_state(s->a, r, "state"), wanted_state(s, r)) != 0 || is_kept_offline(s, r) ||
            value_is_true(r, "locked") || value_is_true(r, "maintenance") ||
            text_is_known(text_field(s->a, r, "refused")) ||
-           value_has_str(value_get_array(r, "status"), "embedded-failure") || has_pending(r);
+           value_has_str(value_get_array(r, "status"), "embedded-failure") || has_pending(r) ||
+           outcome_stayed(r) != NULL || outcome_has_ended(r) ||
+           text_is_known(text_field(s->a, r, "obstacle"));
 }
 
 /* "It failed before, on n1: disk is gone (1117 ERROR_IO_DEVICE)." */
@@ -184,12 +186,37 @@ static void tell_ending(const struct story *s, const struct value *r)
                 text_field(s->a, s->group, "owner"));
 }
 
+/* Tell if the resource stayed online, has stopped by itself, or cannot be ended. */
+static void tell_outcome(const struct story *s, const struct value *r)
+{
+    const char *name = text_field(s->a, r, "name"), *failure = text_failure(s->a, r);
+    const char *obstacle = text_field(s->a, r, "obstacle"), *owner = text_field(s->a, r, "owner");
+
+    if (outcome_stayed(r) != NULL)
+        fprintf(s->out,
+                "    It could not be stopped: %s.\n"
+                "    Mend that and ask again, or end it at once: `holdfast resource offline %s "
+                "--force`.\n",
+                failure, name);
+    if (outcome_has_ended(r) && failure[0] != '\0')
+        fprintf(s->out, "    Its handler says: %s.\n", failure);
+    if (outcome_has_ended(r) && strcmp(wanted_state(s, r), "Offline") == 0)
+        fprintf(s->out, "    That is no failure: `holdfast group online %s` starts it again.\n",
+                text_field(s->a, s->group, "name"));
+    if (text_is_known(obstacle))
+        fprintf(s->out,
+                "    It is being ended on %s, and %s.\n"
+                "    Until it has ended it starts nowhere. What helps: %s.\n",
+                owner, obstacle, text_obstacle_remedy(s->a, name, owner));
+}
+
 void why_tell_resource(struct story *s, const struct value *r)
 {
     const char *failure = text_failure(s->a, r), *refused = text_field(s->a, r, "refused");
 
     tell_resource_state(s, r);
-    if (is_kept_offline(s, r))
+    tell_outcome(s, r);
+    if (is_kept_offline(s, r) && !outcome_has_ended(r))
         fprintf(s->out,
                 "    It is wanted Offline, since a client has asked for that: `holdfast resource "
                 "online %s` ends it.\n",
@@ -198,7 +225,8 @@ void why_tell_resource(struct story *s, const struct value *r)
     tell_verdict(s, r);
     if (is_starting(r))
         tell_readiness(s, r);
-    if (is_starting(r) || value_is_str(value_get(r, "state"), "Failed"))
+    if (is_starting(r) || value_is_str(value_get(r, "state"), "Failed") ||
+        text_is_known(text_field(s->a, r, "obstacle")))
         tell_output(s, r);
     if (strcmp(wanted_state(s, r), "Online") == 0 && !value_is_str(value_get(r, "state"), "Online"))
         tell_needs(s, r);

@@ -3,10 +3,12 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "base/clock.h"
 #include "base/error.h"
 #include "base/log.h"
+#include "base/memory.h"
 #include "base/text.h"
 #include "node/daemon_private.h"
 #include "node/daemon_supervisor.h"
@@ -36,9 +38,41 @@ static void give_lease(struct daemon *d)
         monitor_set_lease(d->monitor, d->incarnation, d->lease_asked_ms, lease_end(d));
 }
 
+/* Set the trouble of `kind` to as much of `text` as the other nodes accept. Takes `text`. */
+static void set_trouble(struct daemon *d, enum trouble_kind kind, char *text)
+{
+    size_t len = strnlen(text, EXPOSURE_TEXT_BYTES_MAX);
+
+    while (!utf8_is_valid(text, len))
+        len--;
+    text[len] = '\0';
+    exposure_set_trouble(d->exposure, kind, text);
+    free(text);
+}
+
+/* Tell the other nodes if a resource that cannot be ended keeps this node down. A node that is down
+ * reports nothing to the state. */
+static void tell_of_obstacle(struct daemon *d)
+{
+    uint64_t id;
+    const char *obstacle = d->lost ? executor_obstacle(d->executor, &id) : NULL;
+    const struct resource *r;
+
+    if (obstacle == NULL) {
+        exposure_set_trouble(d->exposure, TROUBLE_ENDING, NULL);
+        return;
+    }
+    r = cluster_resource(replica_cluster(d->replica), id);
+    set_trouble(d, TROUBLE_ENDING,
+                xasprintf("it comes up again once it has ended resource %s; read the resource's "
+                          "log there and mend the cause, or reboot the node. The end %s",
+                          r != NULL ? r->name : "(deleted)", obstacle));
+}
+
 /* Join again after this node was down, once nothing of its old incarnation runs any more. */
 static void join_when_idle(struct daemon *d)
 {
+    tell_of_obstacle(d);
     if (!d->lost || d->stop != NULL || !monitor_is_ready(d->monitor) ||
         !executor_is_idle(d->executor))
         return;
@@ -55,6 +89,7 @@ static void on_monitor_ready(uint64_t incarnation, const struct monitor_resource
     log_info("monitor", "ready with %u resource%s", count, plural_s(count));
     exposure_set(d->exposure, supervisor_ends_container() ? "" : monitor_exposed(d->monitor),
                  monitor_is_old(d->monitor));
+    exposure_set_trouble(d->exposure, TROUBLE_MONITOR, NULL);
     d->monitor_ready_ms = clock_boot_ms();
     give_lease(d); /* The monitor needs it before any order. */
     executor_on_ready(d->executor, d->monitor, resources, count);
@@ -173,7 +208,7 @@ static void on_monitor_stranded(void *data)
 
 static void on_monitor_failed(uint32_t code, const char *message, void *data)
 {
-    (void)data;
+    set_trouble(data, TROUBLE_MONITOR, xasprintf("it has no monitor: %s", message));
     log_error("monitor", "no monitor can be reached or started: %s (%s); trying again", message,
               error_name(code));
 }

@@ -38,11 +38,20 @@ static struct local *local_get(struct executor *x, uint64_t id)
     return l;
 }
 
+static void local_set_obstacle(struct executor *x, struct local *l, const char *obstacle)
+{
+    x->obstacles += obstacle != NULL;
+    x->obstacles -= l->obstacle != NULL;
+    free(l->obstacle);
+    l->obstacle = xstrdup(obstacle);
+}
+
 static void local_free(struct executor *x, struct local *l)
 {
     x->held -= l->held;
     HASH_DEL(x->locals, l);
     x->in_slot[l->id % LOCAL_SLOTS]--;
+    local_set_obstacle(x, l, NULL);
     free(l->text);
     free(l);
 }
@@ -62,7 +71,9 @@ static void local_set(struct executor *x, const struct monitor_resource *m)
     l->refusal = m->refusal;
     l->embedded_failure = m->embedded_failure;
     l->unwatched = m->unwatched;
+    l->ended = m->ended;
     l->pid = m->pid;
+    local_set_obstacle(x, l, m->obstacle);
     free(l->text);
     l->text = xstrdup(m->text);
 }
@@ -221,8 +232,16 @@ static bool report(struct executor *x, struct local *l, enum report_event event,
 
 /* ------------------------------------------------- wanted against real, by state */
 
-static enum report_event failure_event(const struct local *l)
+static bool knows_outcomes(const struct executor *x)
 {
+    return cluster_level(executor_state(x)) >= OUTCOMES_LEVEL;
+}
+
+/* Get the report for a life that has ended without an order to stop. */
+static enum report_event end_event(const struct executor *x, const struct local *l)
+{
+    if (l->ended && knows_outcomes(x))
+        return REPORT_ENDED;
     switch (l->refusal) {
     case MONITOR_REFUSES_NODE:
         return REPORT_CANNOT_ONLINE_HERE;
@@ -284,7 +303,7 @@ static void while_online_pending(struct executor *x, struct local *l, const stru
     if (l->state == MONITOR_ONLINE)
         report(x, l, REPORT_ONLINE, 0, l->text, r->operation);
     else if (!local_runs(l))
-        report(x, l, failure_event(l), l->code, l->text, r->operation);
+        report(x, l, end_event(x, l), l->code, l->text, r->operation);
     else if (r->fail_requested)
         monitor_fail(x->monitor, r->id, r->operation);
 }
@@ -307,6 +326,8 @@ static void while_offline_pending(struct executor *x, struct local *l, const str
         report(x, l, REPORT_OFFLINE, 0, l->text, r->operation);
     else if (l->state == MONITOR_FAILED)
         report(x, l, REPORT_FAILED, l->code, l->text, r->operation);
+    else if (l->state == MONITOR_ONLINE && knows_outcomes(x))
+        report(x, l, REPORT_STAYS_ONLINE, l->code, l->text, r->operation);
     else if (r->fail_requested)
         monitor_fail(x->monitor, r->id, r->operation);
 }
@@ -335,6 +356,10 @@ static void while_online(struct executor *x, struct local *l, const struct resou
             monitor_terminate(x->monitor, r->id);
         return;
     }
+    if (l->ended && l->operation == r->operation) {
+        report(x, l, end_event(x, l), 0, l->text, r->operation);
+        return;
+    }
     if (!local_runs(l)) {
         bool ours = l->operation == r->operation;
         report(x, l, REPORT_FAILED, ours ? l->code : ERROR_RESOURCE_NOT_ONLINE,
@@ -356,6 +381,18 @@ static void report_lock(struct executor *x, struct local *l, const struct resour
 {
     if (l->operation == r->operation && local_runs(l) && l->locked != r->locked)
         report(x, l, l->locked ? REPORT_LOCKED : REPORT_UNLOCKED, 0, NULL, r->operation);
+}
+
+/* Report what the end of `r` waits for. That may be the end of a former life of `r`. */
+static void report_obstacle(struct executor *x, const struct resource *r)
+{
+    struct local *l = executor_local(x, r->id);
+
+    if (l == NULL || !knows_outcomes(x) || r->state == RESOURCE_OFFLINE ||
+        r->state == RESOURCE_FAILED)
+        return;
+    if (strcmp(l->obstacle != NULL ? l->obstacle : "", r->obstacle != NULL ? r->obstacle : "") != 0)
+        report(x, l, REPORT_OBSTACLE, 0, l->obstacle, r->operation);
 }
 
 /* End resource `id` if a former daemon died while it took the resource offline without the cluster
@@ -409,6 +446,8 @@ void executor_look_at(struct executor *x, uint64_t id)
         else if (l != NULL && r == NULL && !local_runs(l) && l->reporting == 0)
             local_free(x, l);
     }
+    if (mine)
+        report_obstacle(x, r);
 }
 
 /* ---------------------------------------------------- what the monitor reports */
@@ -444,6 +483,7 @@ static void forget_states(struct executor *x, bool lost)
             continue;
         }
         hold(x, l, false);
+        local_set_obstacle(x, l, NULL);
         free(l->text);
         *l = (struct local){.id = l->id, .state = MONITOR_OFFLINE, .lost = l->lost, .hh = l->hh};
     }
@@ -558,6 +598,17 @@ void executor_try_watchdog(const struct executor *x, monitor_trial_done done, vo
         monitor_try_watchdog(x->monitor, done, data);
     else
         done(ERROR_NOT_READY, "its monitor does not answer", NULL, data);
+}
+
+const char *executor_obstacle(const struct executor *x, uint64_t *ret_resource)
+{
+    for (const struct local *l = x->locals; x->obstacles > 0 && l != NULL; l = l->hh.next) {
+        if (l->obstacle == NULL)
+            continue;
+        *ret_resource = l->id;
+        return l->obstacle;
+    }
+    return NULL;
 }
 
 long executor_pid(const struct executor *x, uint64_t resource)

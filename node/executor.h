@@ -68,6 +68,10 @@ void executor_wind_down(struct executor *x);
 /* See monitor_try_watchdog(). */
 void executor_try_watchdog(const struct executor *x, monitor_trial_done done, void *data);
 
+/* Get what the end of some resource here waits for, and that resource's id; NULL: no end waits.
+ * Borrowed until the monitor next reports. */
+const char *executor_obstacle(const struct executor *x, uint64_t *ret_resource);
+
 /* Process id of a resource's main process here; 0 if there is none. */
 long executor_pid(const struct executor *x, uint64_t resource);
 

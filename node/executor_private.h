@@ -27,6 +27,8 @@ struct local {
     bool embedded_failure;
     enum { TOLD_NOTHING, TOLD_FAILED, TOLD_WELL } embedded_told; /* Last report of this life. */
     bool unwatched;
+    bool ended;     /* It has stopped by itself. */
+    char *obstacle; /* What its end waits for; NULL: nothing. */
     char *text;
     long pid;
     uint64_t ordered;    /* Life of the last order to the monitor; 0: none. */
@@ -71,6 +73,7 @@ struct executor {
     struct local *locals;           /* By id. */
     uint16_t in_slot[LOCAL_SLOTS];  /* Number of locals for each value of id % LOCAL_SLOTS. */
     unsigned held;                  /* Number of locals whose start waits for a provider. */
+    unsigned obstacles;             /* Number of locals whose end waits for something. */
     uint64_t running;               /* A resource that ran at the last executor_is_idle(); 0:
                                      * none. */
     struct queued_report queue[REPORTS_PER_COMMAND_MAX];

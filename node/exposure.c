@@ -12,7 +12,7 @@
 #include "node/peers.h"
 #include "node/replica.h"
 
-enum { TELL_MS = 1000, TEXT_BYTES_MAX = 400 };
+enum { TELL_MS = 1000, TEXT_BYTES_MAX = EXPOSURE_TEXT_BYTES_MAX };
 
 struct said {
     uint32_t id; /* 0: this entry is free. */

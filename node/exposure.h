@@ -24,6 +24,8 @@ struct peers;
 struct replica;
 struct value;
 
+enum { EXPOSURE_TEXT_BYTES_MAX = 400 }; /* Other nodes ignore a longer text. */
+
 /* All arguments are borrowed. */
 struct exposure *exposure_open(uv_loop_t *loop, struct replica *replica, struct peers *peers,
                                uint32_t self);
@@ -33,7 +35,13 @@ void exposure_set(struct exposure *e, const char *text, bool old_monitor);
 /* Set what keeps this node from its work, or soon will, and what to do about it; NULL: nothing of
  * this kind. If there are troubles of several kinds, the other nodes are told only the first
  * kind. */
-enum trouble_kind { TROUBLE_DISK, TROUBLE_MEMBERSHIP, TROUBLE_KINDS };
+enum trouble_kind {
+    TROUBLE_DISK,
+    TROUBLE_MONITOR,
+    TROUBLE_ENDING,
+    TROUBLE_MEMBERSHIP,
+    TROUBLE_KINDS
+};
 void exposure_set_trouble(struct exposure *e, enum trouble_kind kind, const char *text);
 /* Send all remarks to node `id` again, because there is a new connection to it. That node may have
  * restarted and forgotten them. */

@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "base/bytes.h"
+#include "net/address.h"
 #include "net/msgpack.h"
 #include "node/executor_private.h"
 #include "node/stop_times.h"
@@ -88,27 +89,51 @@ void executor_order_online(struct executor *x, struct local *l, const struct res
     bytes_release(&properties);
 }
 
-/* Order the monitor to take `r` offline, with the instructions of `op`. `next` is the number that
- * the monitor's reports about this order will carry. */
-static void order_stop(struct executor *x, struct local *l, const struct resource *r, uint64_t next,
-                       const struct operation *op)
+/* Order the monitor to take `r` offline. `stop` has what the resource itself does not tell. */
+static void order_stop(struct executor *x, struct local *l, const struct resource *r,
+                       struct monitor_stop stop)
 {
     struct bytes properties = BYTES_INIT;
 
     write_properties(r, &properties);
-    l->ordered = next;
-    monitor_offline(x->monitor, r->id, next, r->pending_timeout_ms, &properties, op->instructions,
-                    op->instructions_len);
+    stop.id = r->id;
+    stop.pending_timeout_ms = r->pending_timeout_ms;
+    stop.properties = &properties;
+    l->ordered = stop.next;
+    monitor_offline(x->monitor, &stop);
     bytes_release(&properties);
+}
+
+/* Get the node that `g` is moving to; NULL: it does not move, or that node is gone. */
+static const struct node *destination_of(const struct executor *x, const struct group *g)
+{
+    const struct operation *op = &g->operation;
+    const struct node *n = cluster_node(executor_state(x), op->target);
+
+    if (!operation_runs(op) || op->kind != OPERATION_MOVE || op->target == g->owner)
+        return NULL;
+    return n != NULL && n->state != NODE_DOWN ? n : NULL;
 }
 
 void executor_order_offline(struct executor *x, struct local *l, const struct resource *r)
 {
     const struct operation *op = &r->group->operation;
-    bool runs = operation_runs(op); /* A queued operation's instructions do not apply yet. */
+    const struct node *to = destination_of(x, r->group);
+    struct monitor_stop stop = {.next = r->operation, .may_stay = resource_may_stay(r)};
+    struct address address;
 
+    if (operation_runs(op)) { /* A queued operation's instructions do not apply yet. */
+        stop.instructions = op->instructions;
+        stop.instructions_len = op->instructions_len;
+    }
+    if (to != NULL) {
+        bool has_host = address_parse(to->address, 1, &address) == 0 && !address.is_unix;
+
+        stop.destination = to->name;
+        stop.destination_host = has_host ? address.host : to->name;
+    }
     l->ordered_online = false;
-    order_stop(x, l, r, r->operation, runs ? op : &(struct operation){0});
+    order_stop(x, l, r, stop);
 }
 
 /* ---------------------------------------------------------------- winding down */
@@ -135,7 +160,7 @@ static void wind_down_local(struct executor *x, struct local *l)
     if (r == NULL) {
         monitor_terminate(x->monitor, l->id);
     } else if (!has_running_dependent(x, r)) {
-        order_stop(x, l, r, l->operation | WIND_DOWN_LIFE, &(struct operation){0});
+        order_stop(x, l, r, (struct monitor_stop){.next = l->operation | WIND_DOWN_LIFE});
     }
 }
 

@@ -48,7 +48,11 @@ struct monitor_resource {
     enum monitor_refusal refusal;
     bool embedded_failure; /* Runs, but something within it failed: see `text`. */
     bool unwatched;        /* Health checks are paused: monitor_watch(). */
+    bool ended;            /* In OFFLINE: it has stopped by itself, in good order. */
+    const char *obstacle;  /* It is being ended, and waits for this; NULL: it does not wait. */
 };
+
+enum { MONITOR_OBSTACLE_BYTES_MAX = 800 };
 
 struct monitor_callbacks {
     /* The link is connected. `resources` is all that the monitor has; it runs no others.
@@ -98,6 +102,21 @@ struct monitor_order {
     size_t instructions_len;
 };
 
+/* An order to take a resource offline. Everything is copied. */
+struct monitor_stop {
+    uint64_t id;
+    uint64_t next; /* Number of this order; later reports carry this number. */
+    uint32_t pending_timeout_ms;
+    /* The current properties, encoded as in the online order; NULL: those of that order. */
+    const struct bytes *properties;
+    const uint8_t *instructions;
+    size_t instructions_len;
+    const char *destination, *destination_host; /* As in struct handler_context. */
+    /* If the resource cannot stop and works on, let it: it is reported ONLINE under the number
+     * `next`, with a code. Otherwise it is terminated and reported FAILED. */
+    bool may_stay;
+};
+
 uint32_t monitor_open(uv_loop_t *loop, const struct monitor_config *config,
                       const struct monitor_callbacks *callbacks, void *data, struct monitor **ret);
 /* Close the link: the monitor and its resources go on. `m` is freed once the loop has run. */
@@ -124,12 +143,7 @@ bool monitor_follows_crash(const struct monitor *m);
 /* While the link is down, orders are dropped. So after ready(), compare all resources and order
  * again. */
 void monitor_online(struct monitor *m, const struct monitor_order *order);
-/* Take resource `id` offline. `next` is the number of this order; later reports carry this number.
- * `properties` are the current properties, encoded as in the online order. If they are NULL, those
- * of the online order are used. */
-void monitor_offline(struct monitor *m, uint64_t id, uint64_t next, uint32_t pending_timeout_ms,
-                     const struct bytes *properties, const uint8_t *instructions,
-                     size_t instructions_len);
+void monitor_offline(struct monitor *m, const struct monitor_stop *stop);
 /* Send the current `properties` of a resource that is starting or running, encoded as in the online
  * order. They apply to a stop that comes without an offline order: after a failure, or at the end
  * of the lease. Does nothing if the monitor is too old for this. */

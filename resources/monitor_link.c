@@ -363,6 +363,22 @@ static int spawn_process(struct monitor *m, int log_fd)
     return uv_spawn(m->loop, m->process, &options);
 }
 
+/* A new monitor serves only when it has ended what a killed one has left, however long that
+ * takes. */
+static void monitor_on_slow_spawn(uv_timer_t *timer)
+{
+    struct monitor *m = timer->data;
+    char *message;
+
+    if (m->state != LINK_SPAWNING || m->callbacks.failed == NULL)
+        return;
+    message = xasprintf("the new one must first end what an earlier one has left running; "
+                        "%s/monitor.log says what: mend that, or reboot the node",
+                        m->dir);
+    m->callbacks.failed(ERROR_NOT_READY, message, m->data);
+    free(message);
+}
+
 /* Start the monitor. `m->process` forks it into the background, and ends when the monitor serves.
  * So the monitor itself is not a child of this process. */
 static void spawn(struct monitor *m)
@@ -381,6 +397,7 @@ static void spawn(struct monitor *m)
     if (rc == 0) {
         log_info("monitor", "starting %s", m->program);
         m->state = LINK_SPAWNING;
+        uv_timer_start(&m->timer, monitor_on_slow_spawn, PATIENCE_MS, 0);
         free(log_path);
         return;
     }

@@ -131,22 +131,13 @@ void monitor_online(struct monitor *m, const struct monitor_order *order)
     message_order(m, "online", &message);
 }
 
-void monitor_offline(struct monitor *m, uint64_t id, uint64_t next, uint32_t pending_timeout_ms,
-                     const struct bytes *properties, const uint8_t *instructions,
-                     size_t instructions_len)
+void monitor_offline(struct monitor *m, const struct monitor_stop *stop)
 {
     struct message message;
-    struct sink *s;
 
     if (monitor_conn(m) == NULL)
         return;
-    s = message_begin(&message, properties != NULL ? 5 : 4);
-    sink_kv_uint(s, "id", id);
-    sink_kv_uint(s, "next", next);
-    sink_kv_uint(s, "pending_timeout_ms", pending_timeout_ms);
-    if (properties != NULL)
-        sink_kv_bin(s, "properties", properties->data, properties->len);
-    sink_kv_bin(s, "instructions", instructions, instructions_len);
+    monitor_stop_write(stop, message_begin(&message, 0));
     message_order(m, "offline", &message);
 }
 

@@ -68,6 +68,49 @@ uint32_t monitor_order_read(const struct value *v, struct bytes *ret_bytes,
     return 0;
 }
 
+void monitor_stop_write(const struct monitor_stop *stop, struct sink *s)
+{
+    uint32_t more = stop->properties != NULL;
+
+    more += stop->destination != NULL;
+    more += stop->destination_host != NULL;
+    more += stop->may_stay;
+    sink_map(s, 4 + more);
+    sink_kv_uint(s, "id", stop->id);
+    sink_kv_uint(s, "next", stop->next);
+    sink_kv_uint(s, "pending_timeout_ms", stop->pending_timeout_ms);
+    if (stop->properties != NULL)
+        sink_kv_bin(s, "properties", stop->properties->data, stop->properties->len);
+    sink_kv_bin(s, "instructions", stop->instructions, stop->instructions_len);
+    if (stop->destination != NULL)
+        sink_kv_str(s, "destination", stop->destination);
+    if (stop->destination_host != NULL)
+        sink_kv_str(s, "destination_host", stop->destination_host);
+    if (stop->may_stay)
+        sink_kv_bool(s, "may_stay", true);
+}
+
+uint32_t monitor_stop_read(const struct value *v, struct bytes *ret_bytes, struct monitor_stop *ret)
+{
+    struct monitor_stop o = {0};
+    const uint8_t *properties;
+    size_t len;
+
+    if (!value_get_uint(v, "id", &o.id) || !value_get_uint(v, "next", &o.next) ||
+        !value_get_u32(v, "pending_timeout_ms", &o.pending_timeout_ms) ||
+        !value_get_bin(v, "instructions", &o.instructions, &o.instructions_len))
+        return ERROR_INVALID_PARAMETER;
+    if (value_get_bin(v, "properties", &properties, &len)) { /* Older daemons do not send it. */
+        *ret_bytes = (struct bytes){(uint8_t *)(uintptr_t)properties, len, len};
+        o.properties = ret_bytes;
+    }
+    value_get_str(v, "destination", NAME_BYTES_MAX, &o.destination);
+    value_get_str(v, "destination_host", TEXT_BYTES_MAX, &o.destination_host);
+    value_get_bool(v, "may_stay", &o.may_stay);
+    *ret = o;
+    return 0;
+}
+
 static size_t text_room(const char *text)
 {
     size_t len = strnlen(text, TEXT_BYTES_MAX + 1);
@@ -86,6 +129,8 @@ void monitor_resource_write(const struct monitor_resource *r, struct sink *s)
 
     more += r->embedded_failure;
     more += r->unwatched;
+    more += r->ended;
+    more += r->obstacle != NULL;
     sink_map(s, 8 + more);
     sink_kv_uint(s, "id", r->id);
     sink_kv_uint(s, "operation", r->operation);
@@ -102,6 +147,10 @@ void monitor_resource_write(const struct monitor_resource *r, struct sink *s)
         sink_kv_bool(s, "embedded", true);
     if (r->unwatched)
         sink_kv_bool(s, "unwatched", true);
+    if (r->ended)
+        sink_kv_bool(s, "ended", true);
+    if (r->obstacle != NULL)
+        sink_kv_str(s, "obstacle", r->obstacle);
 }
 
 uint32_t monitor_resource_read(const struct value *v, struct monitor_resource *ret)
@@ -122,6 +171,8 @@ uint32_t monitor_resource_read(const struct value *v, struct monitor_resource *r
         return ERROR_INVALID_DATA;
     value_get_bool(v, "embedded", &r.embedded_failure);
     value_get_bool(v, "unwatched", &r.unwatched);
+    value_get_bool(v, "ended", &r.ended);
+    value_get_str(v, "obstacle", MONITOR_OBSTACLE_BYTES_MAX, &r.obstacle);
     r.refusal = (enum monitor_refusal)refusal;
     r.state = (enum monitor_resource_state)state;
     r.pid = (long)pid;

@@ -10,8 +10,10 @@
  *   online     {id, operation, token, name, group, type, pending_timeout_ms,
  *               looks_alive_ms, is_alive_ms, properties: bin, instructions: bin,
  *               budget_ms, self_fencing}         the last two only if not 0 or false
- *   offline    {id, next, pending_timeout_ms, instructions: bin, properties: bin}
- *                                             properties: the present ones, if known
+ *   offline    {id, next, pending_timeout_ms, instructions: bin, properties: bin,
+ *               destination, destination_host, may_stay}
+ *                                             properties: the present ones, if known; the last
+ *                                             three only if not NULL or false (revision 6)
  *   configure  {id, properties: bin}          the present ones, for the next stop (revision 5)
  *   fail       {id, operation}
  *   terminate  {id}
@@ -32,7 +34,8 @@
  *
  *   from the monitor, notification
  *   changed    resource: {id, operation, state, locked, code, text, pid, checkpoint,
- *               refusal, embedded, unwatched}    the last three only if not 0 or false
+ *               refusal, embedded, unwatched, ended, obstacle}
+ *                                             the last five only if not 0, false or NULL
  *
  * An empty `bin` means that there is none. The numbers of states are those of enum
  * monitor_resource_state.
@@ -47,9 +50,11 @@
  *   3            sets the mark, too
  *   4            tells `exposed`
  *   5            knows `configure`
+ *   6            knows `destination` and `may_stay`; tells `ended` and `obstacle`
  *
  * A monitor that does not know `budget_ms` uses 0: it ends resources sooner than the other nodes
- * expect, which is safe. Any thread. */
+ * expect, which is safe. One that does not know `may_stay` has no type that could stay. A daemon
+ * that does not know `ended` takes such an end for a failure. Any thread. */
 #ifndef HOLDFAST_RESOURCES_MONITOR_PROTOCOL_H
 #define HOLDFAST_RESOURCES_MONITOR_PROTOCOL_H
 
@@ -58,7 +63,7 @@
 #include "net/rpc.h"
 #include "resources/monitor.h"
 
-enum { MONITOR_PROTOCOL_VERSION = 1, MONITOR_PROTOCOL_REVISION = 5 };
+enum { MONITOR_PROTOCOL_VERSION = 1, MONITOR_PROTOCOL_REVISION = 6 };
 
 /* Limits for both sides. The answer to `attach` may list the 65536 resources that a node can
  * have. */
@@ -69,6 +74,11 @@ extern const struct rpc_limits monitor_rpc_limits;
 void monitor_order_write(const struct monitor_order *order, struct sink *s);
 uint32_t monitor_order_read(const struct value *v, struct bytes *ret_bytes,
                             struct monitor_order *ret);
+
+/* Like monitor_order_write() and monitor_order_read(), for an order to go offline. */
+void monitor_stop_write(const struct monitor_stop *stop, struct sink *s);
+uint32_t monitor_stop_read(const struct value *v, struct bytes *ret_bytes,
+                           struct monitor_stop *ret);
 
 void monitor_resource_write(const struct monitor_resource *r, struct sink *s);
 /* Strings borrow from `v`. */

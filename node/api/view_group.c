@@ -133,6 +133,21 @@ static void view_failovers_used_up(const struct view *v, const struct group *g, 
     sink_kv_uint(s, "until_ms", until_ms);
 }
 
+/* Write the first resource of `g` whose end waits for something, or nil. */
+static void view_obstacle(const struct group *g, struct sink *s)
+{
+    for (unsigned i = 0; i < g->resource_count; i++) {
+        if (g->resources[i]->obstacle == NULL)
+            continue;
+        sink_kv_map(s, "obstacle", 2);
+        sink_kv_str(s, "resource", g->resources[i]->name);
+        sink_kv_str(s, "text", g->resources[i]->obstacle);
+        return;
+    }
+    sink_str(s, "obstacle");
+    sink_nil(s);
+}
+
 uint64_t view_cold_start_at_ms(const struct view *v, const struct group *g)
 {
     const struct node *owner = cluster_node(v->cluster, g->owner);
@@ -169,7 +184,7 @@ static void view_whole(const struct view *v, const struct group *g, struct sink 
 
 void view_group(const struct view *v, const struct group *g, bool whole, struct sink *s)
 {
-    sink_map(s, 18 + (whole ? WHOLE_PAIRS : 0));
+    sink_map(s, 19 + (whole ? WHOLE_PAIRS : 0));
     sink_kv_uint(s, "id", g->id);
     sink_kv_str(s, "name", g->name);
     sink_kv_str(s, "state", group_state_name(g->state));
@@ -186,6 +201,7 @@ void view_group(const struct view *v, const struct group *g, bool whole, struct 
     sink_kv_uint(s, "ending_at_ms", ending_at_ms(g));
     sink_kv_bool(s, "may_still_run", view_group_may_still_run(v, g));
     view_failovers_used_up(v, g, s);
+    view_obstacle(g, s);
     view_node_names(v, "preferred", g->preferred, g->preferred_count, s);
     view_operation_of(v, g, "operation", &g->operation, s);
     if (whole)

@@ -73,6 +73,12 @@ static const char *cause_text_of_group(enum cause cause, enum command_kind comma
         return "something that # depends on failed";
     case CAUSE_RESTART:
         return "# is restarted after a failure";
+    case CAUSE_STAYED_ONLINE:
+        return "# could not be stopped, and runs on";
+    case CAUSE_ENDED_ITSELF:
+        return "# has stopped by itself, in good order";
+    case CAUSE_PROVIDER_ENDED:
+        return "something that # depends on has stopped by itself";
     case CAUSE_MAINTENANCE_ENDED:
         return "the maintenance of # is over";
     default:
@@ -156,6 +162,21 @@ void view_why_nowhere(const struct view *v, const struct group *g, struct sink *
         s);
 }
 
+/* Find the resource of `g` that has most recently got its state for `cause`; NULL: none. */
+static const struct resource *resource_last_with(const struct group *g, enum cause cause)
+{
+    const struct resource *found = NULL;
+
+    for (unsigned i = 0; i < g->resource_count; i++) {
+        const struct resource *r = g->resources[i];
+
+        if (r->why.cause == cause && r->state != RESOURCE_ONLINE_PENDING &&
+            (found == NULL || r->why.index > found->why.index))
+            found = r;
+    }
+    return found;
+}
+
 /* Find the resource that explains why `g` changed. Take the resource whose verdict came from the
  * command in `why`. If there is none, take a resource that this command changed, preferably with
  * the same cause. NULL: none. */
@@ -163,6 +184,8 @@ static const struct resource *resource_behind(const struct group *g, const struc
 {
     const struct resource *found = NULL;
 
+    if (why->cause == CAUSE_STAYED_ONLINE || why->cause == CAUSE_ENDED_ITSELF)
+        return resource_last_with(g, why->cause);
     for (unsigned i = 0; i < g->resource_count; i++) {
         const struct resource *r = g->resources[i];
 

@@ -185,7 +185,7 @@ void view_resource_brief(const struct view *v, const struct resource *r, enum vi
         view_resource_name(r, s);
         return;
     }
-    sink_map(s, 19 + POLICY_PAIRS + 2 * (detail == VIEW_ALL));
+    sink_map(s, 20 + POLICY_PAIRS + 2 * (detail == VIEW_ALL));
     sink_kv_uint(s, "id", r->id);
     sink_kv_str(s, "name", r->name);
     sink_kv_str(s, "group", r->group->name);
@@ -212,6 +212,7 @@ void view_resource_brief(const struct view *v, const struct resource *r, enum vi
     sink_kv_uint(s, "ending_at_ms",
                  resource_may_be_ending(r) ? r->group->ending_since_ms + r->budget_ms : 0);
     sink_kv_bool(s, "may_still_run", view_resource_may_still_run(v, r));
+    sink_kv_str(s, "obstacle", r->obstacle);
     view_policy(v, r, s);
     if (detail == VIEW_ALL) {
         view_properties(r, s);

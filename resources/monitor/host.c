@@ -156,19 +156,16 @@ static uint32_t order_online(struct host *h, const struct value *params)
 
 static uint32_t order_offline(struct host *h, const struct value *params)
 {
-    struct unit_stop stop = {0};
+    struct monitor_stop stop;
+    struct bytes properties;
     struct unit *u;
-    uint64_t id;
+    uint32_t rc = monitor_stop_read(params, &properties, &stop);
 
-    if (!value_get_uint(params, "id", &id) || !value_get_uint(params, "next", &stop.next) ||
-        !value_get_u32(params, "pending_timeout_ms", &stop.pending_timeout_ms) ||
-        !value_get_bin(params, "instructions", &stop.instructions, &stop.instructions_len))
-        return ERROR_INVALID_PARAMETER;
-    if (!value_get_bin(params, "properties", &stop.properties, &stop.properties_len))
-        stop.properties_len = 0; /* Older daemons do not send it. */
-    u = find_unit(h, id);
+    if (rc != 0)
+        return rc;
+    u = find_unit(h, stop.id);
     if (u == NULL)
-        report_absent(h, id, stop.next, MONITOR_OFFLINE, 0, "was not running");
+        report_absent(h, stop.id, stop.next, MONITOR_OFFLINE, 0, "was not running");
     else
         unit_offline(u, &stop);
     return 0;

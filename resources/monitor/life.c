@@ -111,6 +111,12 @@ void life_renew(struct life *l, const uint8_t *encoded, size_t len)
         c->newest = newest;
 }
 
+void life_set_destination(struct life *l, const char *node, const char *host)
+{
+    l->context.destination = node != NULL ? copy(l, node) : NULL;
+    l->context.destination_host = host != NULL ? copy(l, host) : NULL;
+}
+
 void life_free(struct life *l)
 {
     if (l == NULL)

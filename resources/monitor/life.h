@@ -30,6 +30,8 @@ uint64_t life_hard_ms(const struct life *l);
 struct life *life_new(const struct unit_env *env, const struct monitor_order *order);
 /* Replace the context's `newest` properties by `encoded`, unless these are not valid. */
 void life_renew(struct life *l, const uint8_t *encoded, size_t len);
+/* Set the context's destination to copies of these texts, which may be NULL. */
+void life_set_destination(struct life *l, const char *node, const char *host);
 void life_free(struct life *l); /* NULL is fine. */
 
 #endif

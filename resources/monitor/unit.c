@@ -10,9 +10,6 @@
 #include "base/memory.h"
 #include "resources/monitor/unit_private.h"
 
-/* Log a termination that takes this long. */
-enum { TERMINATE_COMPLAINT_MS = 5000 };
-
 /* ------------------------------------------------------------------- states */
 
 /* State before the first start. */
@@ -22,7 +19,7 @@ static const unsigned unit_next[] = {
     [0] = TO(ONLINE_PENDING) | TO(FAILED),
     [MONITOR_ONLINE_PENDING] = TO(ONLINE) | TO(OFFLINE_PENDING) | TO(TERMINATING),
     [MONITOR_ONLINE] = TO(OFFLINE_PENDING) | TO(TERMINATING),
-    [MONITOR_OFFLINE_PENDING] = TO(OFFLINE) | TO(TERMINATING),
+    [MONITOR_OFFLINE_PENDING] = TO(OFFLINE) | TO(ONLINE) | TO(TERMINATING),
     [MONITOR_TERMINATING] = TO(OFFLINE) | TO(FAILED),
     [MONITOR_OFFLINE] = TO(ONLINE_PENDING) | TO(OFFLINE) | TO(FAILED),
     [MONITOR_FAILED] = TO(ONLINE_PENDING) | TO(OFFLINE) | TO(FAILED),
@@ -104,6 +101,8 @@ static void unit_over(struct unit *u, enum monitor_resource_state state, uint32_
     u->expired = false;
     u->terminated = false;
     u->pid = 0;
+    free(u->obstacle);
+    u->obstacle = NULL;
     if (state != MONITOR_FAILED)
         u->refusal = MONITOR_REFUSES_NOTHING;
     unit_enter(u, state, code, text);
@@ -114,16 +113,10 @@ static void unit_over(struct unit *u, enum monitor_resource_state state, uint32_
         u->env->forgotten(u, u->env->data);
 }
 
-static void unit_on_complaint(uv_timer_t *timer)
-{
-    const struct unit *u = timer->data;
-
-    log_warn("resource", "%s: still terminating", u->name);
-}
-
 static void set_end(struct unit *u, enum monitor_resource_state state, uint32_t code,
                     const char *text)
 {
+    u->ended = false;
     u->end_state = state;
     u->end_code = code;
     set_text(&u->end_text, text);
@@ -136,7 +129,7 @@ void unit_begin_end(struct unit *u, enum monitor_resource_state state, uint32_t 
     set_end(u, state, code, text);
     stop_timers(u);
     unit_enter(u, MONITOR_TERMINATING, code, text);
-    uv_timer_start(&u->limit, unit_on_complaint, TERMINATE_COMPLAINT_MS, TERMINATE_COMPLAINT_MS);
+    unit_limit_end(u);
 }
 
 void unit_end(struct unit *u, enum monitor_resource_state state, uint32_t code, const char *text)
@@ -190,6 +183,29 @@ static void unit_on_failure(struct unit *u, uint32_t code, const char *text)
         unit_kill_overdue(u); /* The resource could not be stopped in order. */
 }
 
+static void unit_on_stays(struct unit *u, uint32_t code, const char *text)
+{
+    if (u->state != MONITOR_OFFLINE_PENDING || !u->may_stay) {
+        unit_on_failure(u, code, text);
+        return;
+    }
+    stop_timers(u);
+    life_set_destination(u->life, NULL, NULL);
+    unit_limit_start(u, u->life->pending_timeout_ms); /* The limit of its checks. */
+    unit_enter(u, MONITOR_ONLINE, code == 0 ? ERROR_RESOURCE_FAILED : code, text);
+    unit_plan_checks(u);
+}
+
+static void unit_on_ended(struct unit *u, const char *text)
+{
+    if (u->state != MONITOR_ONLINE) {
+        unit_on_failure(u, 0, text);
+        return;
+    }
+    unit_end(u, MONITOR_OFFLINE, 0, text);
+    u->ended = true;
+}
+
 static void unit_on_status(enum handler_status status, uint32_t code, const char *text, void *data)
 {
     struct unit *u = data;
@@ -213,9 +229,13 @@ static void unit_on_status(enum handler_status status, uint32_t code, const char
         unit_on_failure(u, code, text);
         return;
     case HANDLER_FAILED:
-    case HANDLER_STAYS_ONLINE:
-    case HANDLER_ENDED:
         unit_on_failure(u, code, text);
+        return;
+    case HANDLER_STAYS_ONLINE:
+        unit_on_stays(u, code, text);
+        return;
+    case HANDLER_ENDED:
+        unit_on_ended(u, text);
         return;
     }
 }
@@ -252,13 +272,6 @@ static void unit_on_pid(long pid, void *data)
     u->env->changed(u, u->env->data);
 }
 
-static void unit_on_note(const char *text, void *data)
-{
-    const struct unit *u = data;
-
-    log_warn("resource", "%s: %s", u->name, text);
-}
-
 static const struct handler_events unit_events = {
     .status = unit_on_status,
     .checkpoint = unit_on_checkpoint,
@@ -285,6 +298,7 @@ static void unit_start(struct unit *u, struct life *life)
     u->checkpoint = 0;
     u->refusal = MONITOR_REFUSES_NOTHING;
     u->forget = false;
+    u->ended = false;
     set_text(&u->name, life->context.resource);
     if (why.code != 0 || !u->env->may_start(life, &why, u->env->data)) {
         u->refusal = why.refusal;
@@ -321,18 +335,23 @@ void unit_online(struct unit *u, const struct monitor_order *order)
         unit_end(u, MONITOR_OFFLINE, 0, "a newer order to come online");
 }
 
-void unit_offline(struct unit *u, const struct unit_stop *stop)
+void unit_offline(struct unit *u, const struct monitor_stop *stop)
 {
     if (stop->next <= u->operation || (u->waiting != NULL && stop->next <= u->waiting->operation))
         return;
     life_free(u->waiting);
     u->waiting = NULL;
     u->operation = stop->next;
+    u->ended = false;
+    /* Only a resource that has come online can stay online. */
+    u->may_stay = stop->may_stay && u->state == MONITOR_ONLINE;
     switch (u->state) {
     case MONITOR_ONLINE_PENDING:
     case MONITOR_ONLINE:
         stop_timers(u);
-        life_renew(u->life, stop->properties, stop->properties_len);
+        if (stop->properties != NULL)
+            life_renew(u->life, stop->properties->data, stop->properties->len);
+        life_set_destination(u->life, stop->destination, stop->destination_host);
         unit_limit_stop(u, stop->pending_timeout_ms);
         u->checkpoint = 0;
         unit_enter(u, MONITOR_OFFLINE_PENDING, 0, "");
@@ -432,6 +451,8 @@ void unit_describe(const struct unit *u, struct monitor_resource *ret)
         .refusal = u->refusal,
         .embedded_failure = u->embedded_failure,
         .unwatched = u->unwatched,
+        .ended = u->ended && u->state == MONITOR_OFFLINE,
+        .obstacle = u->obstacle,
     };
 }
 

@@ -3,7 +3,8 @@
  * A life is one run of the resource: from an online order until none of its processes is left. Each
  * order to go online or offline has an operation number, which only rises. An order whose number is
  * not higher than the last one changes nothing, so orders may be repeated. A new life begins only
- * when the one before is over. Loop thread only. */
+ * when the one before is over. A life that stays online against an order to go offline goes on
+ * under the number of that order. Loop thread only. */
 #ifndef HOLDFAST_RESOURCES_UNIT_H
 #define HOLDFAST_RESOURCES_UNIT_H
 
@@ -46,16 +47,7 @@ struct unit *unit_new(const struct unit_env *env, uint64_t id, const char *name)
 void unit_free(struct unit *u); /* Only if it is not live. It is freed once the loop has run. */
 
 void unit_online(struct unit *u, const struct monitor_order *order);
-/* An order to go offline, borrowed. */
-struct unit_stop {
-    uint64_t next; /* Number of this order; reports carry it from now on. */
-    uint32_t pending_timeout_ms;
-    const uint8_t *properties; /* The present ones; 0 bytes: those of the online order. */
-    size_t properties_len;
-    const uint8_t *instructions;
-    size_t instructions_len;
-};
-void unit_offline(struct unit *u, const struct unit_stop *stop);
+void unit_offline(struct unit *u, const struct monitor_stop *stop);
 /* Store the current properties, to use them at the next stop. A stop that is under way keeps those
  * that it began with. */
 void unit_configure(struct unit *u, const uint8_t *properties, size_t len);

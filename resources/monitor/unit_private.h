@@ -21,6 +21,9 @@ struct unit {
     bool embedded_failure;
     bool unwatched;
     enum monitor_refusal refusal; /* In FAILED: where it is useless to try again. */
+    bool may_stay;                /* In OFFLINE_PENDING: see struct monitor_stop. */
+    bool ended;     /* In TERMINATING and OFFLINE: it has stopped by itself, in good order. */
+    char *obstacle; /* What its end waits for; NULL: nothing is known. */
     long pid;
     uint32_t checkpoint;
 
@@ -37,7 +40,7 @@ struct unit {
     char *end_text;
 
     int64_t pending_ms; /* How long `limit` runs; NEVER: no limit. */
-    uv_timer_t limit;   /* Runs for PendingTimeout, for a check, or to log a slow termination. */
+    uv_timer_t limit;   /* Runs for PendingTimeout, for a check, or to note a slow termination. */
     uv_timer_t looks_alive;
     uv_timer_t is_alive;
     enum unit_check check; /* The check that has not been answered. */
@@ -51,6 +54,11 @@ void unit_end(struct unit *u, enum monitor_resource_state state, uint32_t code, 
  * resource. */
 void unit_begin_end(struct unit *u, enum monitor_resource_state state, uint32_t code,
                     const char *text);
+
+/* Note what the end of the resource waits for. Logs and reports only a new text. */
+void unit_on_note(const char *text, void *data);
+/* Note that the termination which begins now takes long, if it does. */
+void unit_limit_end(struct unit *u);
 
 /* Set how long the resource may take to start without a sign of life. */
 void unit_limit_start(struct unit *u, uint32_t pending_timeout_ms);

@@ -69,7 +69,7 @@ static void on_slow_end(uv_timer_t *timer)
     char held[256], text[400];
 
     holds_describe(h->driver.holds_fd, held, sizeof held);
-    snprintf(text, sizeof text, "cannot be ended yet: waits for %s; see its log",
+    snprintf(text, sizeof text, "waits for %s",
              held[0] != '\0' ? held : "a process that hangs in the kernel");
     h->context->events->note(text, h->context->data);
 }

@@ -31,7 +31,8 @@ enum handler_status {
                                      * (ClusterResourceCannotComeOnlineOnThisNode). */
     HANDLER_CANNOT_ONLINE_ANYWHERE, /* It is useless to try again on any node (...OnAnyNode). */
     /* Only in answer to offline(): the resource could not be stopped as asked, and works on. `code`
-     * and `text` say why. The monitor may answer with terminate(). */
+     * and `text` say why. If the stop is a must, the monitor answers with terminate(). Otherwise
+     * the life goes on as after HANDLER_ONLINE, and offline() may come again. */
     HANDLER_STAYS_ONLINE,
     /* Only while online: the resource has stopped by itself, and that is no failure. The monitor
      * answers with terminate(). */
@@ -52,7 +53,8 @@ struct handler_events {
     void (*alive)(bool alive, const char *text, void *data);
     /* The process id to show to people; 0 for none. */
     void (*pid)(long pid, void *data);
-    /* Say why the end of the resource takes long. */
+    /* Say why the end of the resource takes long: "waits for the mount /srv". Operators see the
+     * last text until the resource has ended. The same text may come again and again. */
     void (*note)(const char *text, void *data);
 };
 
@@ -70,7 +72,8 @@ struct handler_context {
     uint32_t budget_ms; /* Time to end the resource after the end of the lease; 0: at once. */
     const struct type *type;
     const char *type_name; /* As the resource has it: a member of a family has its own name. */
-    /* During offline(): the node that the group moves to, and its host. NULL: it does not move. */
+    /* During offline(): the node that the group moves to, and its host. NULL: it does not move.
+     * This is the plan when the stop begins: if that node fails, the group goes elsewhere. */
     const char *destination, *destination_host;
     const struct value *properties; /* Checked against the type, required ones are there. */
     const struct value *newest;     /* The properties as they were last set before the stop. If a
@@ -92,9 +95,9 @@ struct handler_ops {
     /* The context's `newest` properties were replaced while the resource starts or runs. May be
      * NULL. */
     void (*configured)(struct handler *h);
-    /* Stop in good order. Ends with OFFLINE or FAILED. May come while online() is still going on:
-     * then report nothing for online() any more. If the instructions are malformed, ends with
-     * FAILED and ERROR_INVALID_DATA. */
+    /* Stop in good order. Ends with OFFLINE, FAILED or STAYS_ONLINE. May come while online() is
+     * still going on: then report nothing for online() any more. If the instructions are malformed,
+     * ends with FAILED and ERROR_INVALID_DATA. */
     void (*offline)(struct handler *h, const uint8_t *instructions, size_t len);
     /* Get the time, in ms, that the resource's properties allow for stopping after offline(). The
      * monitor expects no progress during this time. NULL: 0. */

@@ -256,7 +256,8 @@ Test(pending, a_hanging_offline_fails_under_its_own_operation)
     world_online(&w, RES, "dummy", "HangOffline", "1", NULL);
     world_wait_state(&w, RES, MONITOR_ONLINE);
     down = ++w.next_operation;
-    monitor_offline(w.link.monitor, RES, down, 120, NULL, NULL, 0);
+    monitor_offline(w.link.monitor,
+                    &(struct monitor_stop){.id = RES, .next = down, .pending_timeout_ms = 120});
     world_wait_life(&w, RES, down, MONITOR_FAILED);
     cr_assert_eq(world_resource(&w, RES)->code, ERROR_RESOURCE_CALL_TIMED_OUT);
     world_teardown(&w);
@@ -449,10 +450,14 @@ Test(orders, repeated_ones_change_nothing)
 
     w.next_operation++;
     for (int i = 0; i < 3; i++)
-        monitor_offline(w.link.monitor, RES, w.next_operation, 60000, NULL, NULL, 0);
+        monitor_offline(w.link.monitor, &(struct monitor_stop){.id = RES,
+                                                               .next = w.next_operation,
+                                                               .pending_timeout_ms = 60000});
     world_wait_life(&w, RES, w.next_operation, MONITOR_OFFLINE);
     before = xstrdup(w.link.history);
-    monitor_offline(w.link.monitor, RES, w.next_operation, 60000, NULL, NULL, 0);
+    monitor_offline(
+        w.link.monitor,
+        &(struct monitor_stop){.id = RES, .next = w.next_operation, .pending_timeout_ms = 60000});
     world_order(&w, order, NULL); /* Of a life that is over. */
     world_settle(&w);
     cr_assert_str_eq(w.link.history, before);

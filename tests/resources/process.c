@@ -211,8 +211,11 @@ static void stop_with_short_patience(struct world *w, const char *now)
     msgpack_sink_init(&m, &properties);
     sink_map(&m.sink, 1);
     sink_kv_str(&m.sink, "StopTimeout", now);
-    monitor_offline(w->link.monitor, RES, ++w->next_operation, SHORT_MS,
-                    now != NULL ? &properties : NULL, NULL, 0);
+    monitor_offline(w->link.monitor,
+                    &(struct monitor_stop){.id = RES,
+                                           .next = ++w->next_operation,
+                                           .pending_timeout_ms = SHORT_MS,
+                                           .properties = now != NULL ? &properties : NULL});
     bytes_release(&properties);
 }
 

@@ -391,7 +391,12 @@ uint64_t world_online(struct world *w, uint64_t id, const char *type, ...)
 
 uint64_t world_offline_bytes(struct world *w, uint64_t id, const void *list, size_t len)
 {
-    monitor_offline(w->link.monitor, id, ++w->next_operation, PENDING_TIMEOUT_MS, NULL, list, len);
+    monitor_offline(w->link.monitor,
+                    &(struct monitor_stop){.id = id,
+                                           .next = ++w->next_operation,
+                                           .pending_timeout_ms = PENDING_TIMEOUT_MS,
+                                           .instructions = list,
+                                           .instructions_len = len});
     return w->next_operation;
 }
 

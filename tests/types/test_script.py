@@ -7,7 +7,7 @@ from hosts import cluster, wait_for
 # A file stands for what the script has in the machine, a sleep for its daemon.
 SCRIPT = """#!/bin/sh
 cd /tmp; me=$HOLDFAST_RESOURCE
-echo $1 $HOLDFAST_INSTRUCTION >>$me.calls
+echo $1 $HOLDFAST_INSTRUCTION $HOLDFAST_DESTINATION >>$me.calls
 test -e $me.$1 && . ./$me.$1
 case $1 in
 online) touch $me.up; sleep 9$NUMBER & ;;
@@ -108,15 +108,36 @@ def test_a_start_that_hangs_can_be_terminated(node, service):
     assert service.calls() == ["online", "terminate"]
 
 
+def test_an_offline_that_exits_with_75_leaves_it_online(node, service):
+    service.online()
+    daemons, group = service.daemons(), f"g{service.name}"
+    service.file("offline").write_text("echo no room for its state; exit 75")
+    for words in (["group", "offline", group, "--set", "script=7", "--wait"],
+                  ["wait", "group", group, "Offline"]):
+        done = node.machine.try_run("holdfast", *words)
+        assert done.returncode == 1 and "no room for its state" in done.stderr
+    assert service.wait("Online")["cause"] == "stayed-online"
+    assert service.daemons() == daemons
+    node.holdfast("resource", "offline", service.name, "--force", "--wait")
+    assert service.calls() == ["online", "offline 7", "terminate"]
+
+
 def test_it_is_not_failed_before_its_terminate_has_worked(node, service):
     service.online()
     service.file("terminate").write_text("exit 1")
     node.holdfast("resource", "fail", service.name)
     wait_for(lambda: service.calls().count("terminate") >= 3, "it is tried again")
     assert node.ask("resource", "show", service.name)["state"] != "Failed"
+    wait_for(lambda: node.ask("resource", "show", service.name)["obstacle"], "it says why")
+    for words in (["resource", "show", service.name], ["why", f"g{service.name}"],
+                  ["cluster", "status"]):
+        said = node.holdfast(*words)
+        assert "being ended" in said and f"resource logs {service.name}" in said
     service.file("terminate").unlink()
-    service.wait("Failed")
+    assert service.wait("Failed")["obstacle"] is None
     assert not service.file("up").exists()
+    events = node.ask("events")
+    assert [e["cause"] for e in events if e["name"] == service.name].count("end-held-up") == 1
 
 
 @pytest.mark.parametrize("victims", ["^hf-guardian: NAME$", "holdfast-monitor",

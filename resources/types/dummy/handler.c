@@ -103,6 +103,23 @@ static void on_fail_after(uv_timer_t *timer)
     status(timer->data, HANDLER_FAILED, ERROR_RESOURCE_FAILED, "failed as FailAfter says");
 }
 
+static void on_end_after(uv_timer_t *timer)
+{
+    status(timer->data, HANDLER_ENDED, 0, "ended as EndAfter says");
+}
+
+/* Enter DUMMY_ONLINE, and plan the failure or the end that comes first. */
+static void run(struct handler *h)
+{
+    uint32_t fail_after = number(h, "FailAfter"), end_after = number(h, "EndAfter");
+
+    h->state = DUMMY_ONLINE;
+    if (end_after != 0 && (fail_after == 0 || end_after < fail_after))
+        uv_timer_start(&h->step, on_end_after, end_after, 0);
+    else if (fail_after != 0)
+        uv_timer_start(&h->step, on_fail_after, fail_after, 0);
+}
+
 static void guest_is_well(const struct handler *h, bool well)
 {
     h->context->events->embedded(!well, well ? "the guest is well again" : "the guest failed",
@@ -150,7 +167,6 @@ static void on_online(uv_timer_t *timer)
 {
     struct handler *h = timer->data;
     uint32_t code = number(h, "FailOnline");
-    uint32_t fail_after = number(h, "FailAfter");
 
     stop_timers(h);
     if (!may_come_online(h))
@@ -159,10 +175,8 @@ static void on_online(uv_timer_t *timer)
         status(h, HANDLER_FAILED, code, "failed as FailOnline says");
         return;
     }
-    h->state = DUMMY_ONLINE;
+    run(h);
     h->online_since_ms = uv_now(h->context->loop);
-    if (fail_after != 0)
-        uv_timer_start(&h->step, on_fail_after, fail_after, 0);
     if (number(h, "GuestFailAfter") != 0)
         uv_timer_start(&h->guest, on_guest_fails, number(h, "GuestFailAfter"), 0);
     if (number(h, "Locked") != 0)
@@ -216,10 +230,21 @@ static void on_offline(uv_timer_t *timer)
 {
     struct handler *h = timer->data;
     uint32_t code = number(h, "FailOffline");
+    /* StayOnline counts at once: otherwise only force could end a resource that has it. */
+    uint32_t stay = type_get_dword(h->context->type, h->context->newest, "StayOnline");
+    const char *to = h->context->destination;
 
     stop_timers(h);
     if (h->offline_code != 0) {
         status(h, HANDLER_FAILED, h->offline_code, "the instructions cannot be read");
+        return;
+    }
+    if (stay != 0) {
+        run(h);
+        status(h, HANDLER_STAYS_ONLINE, stay,
+               to == NULL ? "stays as StayOnline says"
+                          : arena_printf(&h->arena, "does not go to %s at %s, as StayOnline says",
+                                         to, h->context->destination_host));
         return;
     }
     if (code != 0) {
@@ -237,6 +262,8 @@ static void dummy_offline(struct handler *h, const uint8_t *instructions, size_t
     struct proplist_property found;
     uint32_t rc = type_find_instruction(h->context->type, instructions, len, &found);
 
+    free(h->instruction); /* Of a stop at which it stayed online. */
+    h->instruction = NULL;
     if (rc == 0)
         rc = instruction_text(h, &found);
     if (rc == 0)
@@ -259,7 +286,7 @@ static void dummy_terminate(struct handler *h)
 {
     stop_timers(h);
     h->state = DUMMY_TERMINATING;
-    uv_timer_start(&h->step, on_terminated, 0, 0);
+    uv_timer_start(&h->step, on_terminated, number(h, "TerminateDelay"), 0);
 }
 
 /* ------------------------------------------------------------------- checks */

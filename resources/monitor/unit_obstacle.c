@@ -1,0 +1,46 @@
+/* Tells what the end of a resource waits for. An end has no time limit: until it is over, the
+ * resource may still run, so its group can start nowhere else. */
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/log.h"
+#include "base/memory.h"
+#include "base/text.h"
+#include "resources/monitor/unit_private.h"
+
+/* A termination that takes this long gets a general note, unless its handler has given one. */
+enum { SLOW_END_MS = 5000 };
+
+void unit_on_note(const char *text, void *data)
+{
+    struct unit *u = data;
+    bool failed = u->state == MONITOR_TERMINATING && u->code != 0 && u->text[0] != '\0';
+    char *obstacle =
+        failed ? xasprintf("%s (it is ended because: %s)", text, u->text) : xstrdup(text);
+    size_t len = strnlen(obstacle, MONITOR_OBSTACLE_BYTES_MAX);
+
+    while (!utf8_is_valid(obstacle, len))
+        len--;
+    obstacle[len] = '\0';
+    if (len == 0 || (u->obstacle != NULL && strcmp(u->obstacle, obstacle) == 0)) {
+        free(obstacle);
+        return;
+    }
+    log_warn("resource", "%s: cannot be ended yet: %s", u->name, obstacle);
+    free(u->obstacle);
+    u->obstacle = obstacle;
+    u->env->changed(u, u->env->data);
+}
+
+static void unit_on_slow_end(uv_timer_t *timer)
+{
+    struct unit *u = timer->data;
+
+    if (u->obstacle == NULL)
+        unit_on_note("waits for its processes to end", u);
+}
+
+void unit_limit_end(struct unit *u)
+{
+    uv_timer_start(&u->limit, unit_on_slow_end, SLOW_END_MS, 0);
+}
