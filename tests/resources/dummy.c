@@ -567,10 +567,10 @@ Test(orders, what_cannot_begin_fails_with_the_reason)
     struct world w;
 
     world_setup(&w);
-    world_online(&w, RES, "vm", NULL);
+    world_online(&w, RES, "nonesuch", NULL);
     world_wait_state(&w, RES, MONITOR_FAILED);
     cr_assert_eq(world_resource(&w, RES)->code, ERROR_CLUSTER_RESOURCE_TYPE_NOT_FOUND);
-    assert_text(&w, "\"vm\"");
+    assert_text(&w, "\"nonesuch\"");
     world_online(&w, OTHER, "process", NULL);
     world_wait_state(&w, OTHER, MONITOR_FAILED);
     cr_assert_eq(world_resource(&w, OTHER)->code, ERROR_CLUSTER_RESOURCE_CONFIGURATION_ERROR);

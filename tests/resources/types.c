@@ -42,11 +42,11 @@ static uint32_t check(const char *type, const char *name, struct value v, const 
 
 Test(types, are_found_by_name_and_alias_without_case)
 {
-    cr_assert_eq(type_count(), 2);
+    cr_assert_geq(type_count(), 2);
     cr_assert_str_eq(type_find("GENERIC application")->name, "Generic Application");
     cr_assert_str_eq(type_find("Process")->name, "Generic Application");
     cr_assert_str_eq(type_find("dummy")->name, "Dummy");
-    cr_assert_null(type_find("vm"));
+    cr_assert_null(type_find("nonesuch"));
     cr_assert_null(type_at(type_count()));
 }
 

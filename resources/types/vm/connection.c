@@ -1,0 +1,144 @@
+#include "resources/types/vm/connection.h"
+
+#include <poll.h>
+#include <stdio.h>
+
+#include "base/clock.h"
+#include "resources/driver/driver.h"
+#include "resources/types/vm/threads.h"
+
+enum { KEEPALIVE_S = 2, KEEPALIVES_MISSED_MAX = 4, AGAIN_MS = 250, HANG_MS = 2000, LOOK_MS = 5000 };
+
+static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
+static pthread_cond_t changed = PTHREAD_COND_INITIALIZER;
+static const char *address;
+static virConnectDomainEventCallback event_handler;
+/* Under the lock: */
+static virConnectPtr current;                /* NULL: none. */
+static bool is_lost;                         /* `current` has been closed by the other side. */
+static char refusal[CONNECTION_ERROR_BYTES]; /* Why the last attempt failed, */
+static uint64_t refused_ms;                  /* and when. */
+
+/* libvirt would print each error, also those that the driver expects. */
+static void on_error(void *data, virErrorPtr error)
+{
+    (void)data;
+    (void)error;
+}
+
+static void on_closed(virConnectPtr connection, int reason, void *data)
+{
+    (void)reason;
+    (void)data;
+    pthread_mutex_lock(&lock);
+    is_lost |= connection == current;
+    pthread_cond_broadcast(&changed);
+    pthread_mutex_unlock(&lock);
+}
+
+static void *run_events(void *unused)
+{
+    for (;;)
+        virEventRunDefaultImpl();
+    return unused;
+}
+
+/* Offer the connection to the other threads until it is lost. */
+static void offer(virConnectPtr connection)
+{
+    int events;
+
+    virConnectSetKeepAlive(connection, KEEPALIVE_S, KEEPALIVES_MISSED_MAX);
+    virConnectRegisterCloseCallback(connection, on_closed, NULL, NULL);
+    events = virConnectDomainEventRegisterAny(connection, NULL, VIR_DOMAIN_EVENT_ID_LIFECYCLE,
+                                              VIR_DOMAIN_EVENT_CALLBACK(event_handler), NULL, NULL);
+    pthread_mutex_lock(&lock);
+    current = connection;
+    is_lost = false;
+    pthread_cond_broadcast(&changed);
+    /* on_closed() may have come before `current` was set. libvirt calls it with its own lock
+     * taken, so libvirt is asked only without this file's lock. */
+    for (bool alive = true; alive && !is_lost;) {
+        pthread_mutex_unlock(&lock);
+        alive = virConnectIsAlive(connection) == 1;
+        pthread_mutex_lock(&lock);
+        if (alive && !is_lost)
+            thread_wait(&changed, &lock, clock_boot_ms() + LOOK_MS);
+    }
+    current = NULL;
+    pthread_mutex_unlock(&lock);
+    if (events >= 0)
+        virConnectDomainEventDeregisterAny(connection, events);
+    virConnectUnregisterCloseCallback(connection, on_closed);
+}
+
+static void *keep_connected(void *unused)
+{
+    for (bool again = false;; poll(NULL, 0, AGAIN_MS)) {
+        virConnectPtr connection = virConnectOpen(address);
+
+        if (connection == NULL) {
+            pthread_mutex_lock(&lock);
+            snprintf(refusal, sizeof refusal, "%s", virGetLastErrorMessage());
+            refused_ms = clock_boot_ms();
+            pthread_mutex_unlock(&lock);
+            continue;
+        }
+        if (again)
+            driver_log("libvirtd answers again");
+        offer(connection);
+        virConnectClose(connection);
+        driver_log("libvirtd has ended or hangs; that does not stop the guest");
+        again = true;
+    }
+    return unused;
+}
+
+void connection_start(const char *uri, virConnectDomainEventCallback on_event)
+{
+    address = uri;
+    event_handler = on_event;
+    virInitialize();
+    virSetErrorFunc(NULL, on_error);
+    virEventRegisterDefaultImpl();
+    thread_start(run_events, NULL);
+    thread_start(keep_connected, NULL);
+}
+
+virConnectPtr connection_get(uint32_t limit_ms)
+{
+    uint64_t until_ms = clock_boot_ms() + limit_ms;
+    virConnectPtr connection;
+
+    pthread_mutex_lock(&lock);
+    while ((current == NULL || is_lost) && thread_wait(&changed, &lock, until_ms))
+        continue;
+    connection = is_lost ? NULL : current;
+    if (connection != NULL)
+        virConnectRef(connection);
+    pthread_mutex_unlock(&lock);
+    return connection;
+}
+
+virDomainPtr connection_get_guest(const char *uuid, uint32_t limit_ms)
+{
+    virConnectPtr connection = connection_get(limit_ms);
+    virDomainPtr domain;
+
+    if (connection == NULL)
+        return NULL;
+    domain = virDomainLookupByUUIDString(connection, uuid);
+    virConnectClose(connection);
+    return domain;
+}
+
+bool connection_describe(char text[CONNECTION_ERROR_BYTES])
+{
+    bool refused;
+
+    pthread_mutex_lock(&lock);
+    refused = refused_ms != 0 && clock_boot_ms() - refused_ms < HANG_MS;
+    snprintf(text, CONNECTION_ERROR_BYTES, "%s", refused ? refusal : "libvirtd does not answer");
+    pthread_mutex_unlock(&lock);
+    return refused;
+}

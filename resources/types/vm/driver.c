@@ -1,0 +1,147 @@
+/* The driver of "Virtual Machine", and how it judges a guest that is online. The guest is alive
+ * while its process is: a libvirtd that hangs or restarts is no failure. See guest.h. */
+#include <signal.h>
+#include <sys/wait.h>
+
+#include "base/error.h"
+#include "resources/types/vm/guest.h"
+#include "resources/types/vm/watch.h"
+
+static struct guest *guest_of(struct driver *d)
+{
+    static struct guest guest;
+
+    if (guest.driver == NULL)
+        guest_init(&guest, d);
+    return &guest;
+}
+
+/* Ask libvirt why the guest is off, after its event was missed. libvirt forgets a guest that has
+ * no definition, and gives one reason for a panic and for the death of qemu. */
+static enum ending ask_for_ending(struct guest *g)
+{
+    virConnectPtr connection = connection_get(1000);
+    char error[CONNECTION_ERROR_BYTES];
+    int reason = VIR_DOMAIN_SHUTOFF_UNKNOWN;
+
+    if (connection == NULL)
+        return ENDING_UNKNOWN;
+    virConnectClose(connection);
+    if (guest_identify(g) != DRIVER_DONE || !guest_look_up(g, error) ||
+        guest_state(g, &reason) != VIR_DOMAIN_SHUTOFF)
+        reason = VIR_DOMAIN_SHUTOFF_UNKNOWN;
+    guest_end_call(g);
+    if (reason == VIR_DOMAIN_SHUTOFF_SHUTDOWN)
+        return ENDING_SHUT_DOWN;
+    return reason == VIR_DOMAIN_SHUTOFF_DESTROYED ? ENDING_DESTROYED : ENDING_UNKNOWN;
+}
+
+static enum driver_outcome tell_death(const struct guest *g)
+{
+    int status;
+
+    if (!qemu_wait_status(&g->qemu, &status))
+        return driver_fail(ERROR_PROCESS_ABORTED,
+                           "qemu has crashed or was killed; see libvirt's log of the guest");
+    if (WIFSIGNALED(status) && WTERMSIG(status) == SIGKILL)
+        return driver_fail(ERROR_PROCESS_ABORTED,
+                           "qemu was killed by SIGKILL; see whether the node ran out of memory");
+    if (WIFSIGNALED(status))
+        return driver_fail(ERROR_PROCESS_ABORTED,
+                           "qemu has crashed with signal %d; see libvirt's log of the guest",
+                           WTERMSIG(status));
+    return driver_fail(ERROR_PROCESS_ABORTED,
+                       "qemu exited with status %d; see libvirt's log of the guest",
+                       WEXITSTATUS(status));
+}
+
+static enum driver_outcome tell_ending(struct guest *g)
+{
+    static const char *const failures[] = {
+        [ENDING_SHUT_DOWN] = "the guest has shut itself down, and ShutdownAction is fail",
+        [ENDING_SIGNALLED] = "qemu was ended by a signal from the host, such as SIGTERM",
+        [ENDING_DESTROYED] = "the guest was destroyed through libvirt, not by the cluster",
+        [ENDING_PANICKED] = "the guest has panicked; see its console",
+        [ENDING_SAVED] = "the guest was saved through libvirt, not by the cluster",
+    };
+    enum ending ending = watch_ending();
+
+    if (ending == ENDING_UNKNOWN)
+        ending = ask_for_ending(g);
+    if (ending == ENDING_UNKNOWN || ending == ENDING_DIED)
+        return tell_death(g);
+    /* A guest that somebody has migrated away runs elsewhere: a restart would double it. */
+    if (ending == ENDING_MIGRATED)
+        return driver_say(DRIVER_ENDED, 0,
+                          "the guest was migrated through libvirt, not by the cluster; end it on "
+                          "the other host before it comes online here");
+    if (ending == ENDING_SHUT_DOWN && driver_number(g->driver, "ShutdownAction") == 0)
+        return driver_say(DRIVER_ENDED, 0, "the guest has shut itself down");
+    return driver_fail(ERROR_RESOURCE_FAILED, "%s", failures[ending]);
+}
+
+static enum driver_outcome vm_look(struct driver *d)
+{
+    static enum health told = HEALTH_UNKNOWN;
+    struct guest *g = guest_of(d);
+    enum health health;
+
+    if (qemu_has_ended(&g->qemu, 0))
+        return tell_ending(g);
+    health = watch_health();
+    if (health == HEALTH_PANICKED)
+        return driver_fail(ERROR_RESOURCE_FAILED, "the guest has panicked; see its console");
+    if (health == told)
+        return DRIVER_DONE;
+    told = health;
+    if (health == HEALTH_SILENT)
+        driver_tell_embedded(true, "the guest agent has not answered within HeartbeatTimeout");
+    else if (health == HEALTH_NO_DISK)
+        driver_tell_embedded(true, "the guest is paused after an error of a disk; mend the "
+                                   "storage, then run virsh resume");
+    else
+        driver_tell_embedded(false, "the guest is well again");
+    return DRIVER_DONE;
+}
+
+static enum driver_outcome vm_check(struct driver *d, bool thorough)
+{
+    (void)thorough;
+    return vm_look(d);
+}
+
+static enum driver_outcome vm_online(struct driver *d)
+{
+    enum driver_outcome outcome = guest_start(guest_of(d));
+
+    guest_end_call(guest_of(d));
+    return outcome;
+}
+
+static enum driver_outcome vm_offline(struct driver *d)
+{
+    enum driver_outcome outcome = guest_stop(guest_of(d));
+
+    guest_end_call(guest_of(d));
+    return outcome;
+}
+
+static void vm_clean_up(struct driver *d)
+{
+    if (holds_find(d->holds, HOLD_UNDO, NULL))
+        guest_undo_start(guest_of(d));
+}
+
+int main(int argc, char **argv)
+{
+    static const struct driver_ops ops = {
+        .online = vm_online,
+        .find = vm_look,
+        .offline = vm_offline,
+        .check = vm_check,
+        .wake = vm_look,
+        .clean_up = vm_clean_up,
+    };
+
+    return driver_main(argc, argv, &ops);
+}

@@ -1,0 +1,251 @@
+#include "resources/types/vm/guest.h"
+
+#include <errno.h>
+#include <expat.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "base/error.h"
+#include "resources/types/vm/watch.h"
+
+#define TICKET_NAMESPACE "urn:holdfast:migration"
+
+enum { XML_BYTES_MAX = 1 << 20, UUID_DIGITS = 32 };
+
+const char *guest_expand(const char *pattern, const char *node, const char *host, struct arena *a)
+{
+    const char *done = "", *brace;
+
+    if (strchr(host, ':') != NULL && host[0] != '[')
+        host = arena_printf(a, "[%s]", host);
+    while ((brace = strchr(pattern, '{')) != NULL) {
+        bool is_node = strncmp(brace, "{node}", 6) == 0, is_host = strncmp(brace, "{host}", 6) == 0;
+
+        done =
+            arena_printf(a, "%s%.*s%s%s%s", done, (int)(brace - pattern), pattern,
+                         is_node ? node : "", is_host ? host : "", is_node || is_host ? "" : "{");
+        pattern = brace + (is_node || is_host ? 6 : 1);
+    }
+    return arena_printf(a, "%s%s", done, pattern);
+}
+
+static void watch(struct guest *g)
+{
+    struct driver *d = g->driver;
+    bool heartbeat = driver_number(d, "CheckHeartbeat") != 0;
+
+    g->name = g->qemu.name;
+    watch_guest(g->qemu.uuid, heartbeat ? driver_number(d, "HeartbeatTimeout") : 0);
+    driver_watch(g->qemu.fd);
+    driver_tell_pid(g->qemu.hold.process.pid);
+}
+
+static bool is_local(const char *uri)
+{
+    return strncmp(uri, "qemu:///system", 14) == 0 || strncmp(uri, "qemu+unix:///system", 19) == 0;
+}
+
+void guest_init(struct guest *g, struct driver *d)
+{
+    const char *uri = guest_expand(driver_text(d, "Uri"), d->node, "", &d->arena);
+    struct hold hold;
+
+    *g = (struct guest){.driver = d, .uri = is_local(uri) ? uri : NULL, .qemu.fd = -1};
+    if (g->uri == NULL)
+        return;
+    driver_watch(watch_start(g->uri));
+    if (holds_find(d->holds, HOLD_PROCESS, &hold) && qemu_open(&hold, &g->qemu))
+        watch(g);
+}
+
+void guest_end_call(struct guest *g)
+{
+    if (g->domain != NULL)
+        virDomainFree(g->domain);
+    if (g->connection != NULL)
+        virConnectClose(g->connection);
+    g->domain = NULL;
+    g->connection = NULL;
+}
+
+enum driver_outcome guest_hold(struct guest *g, struct qemu *q)
+{
+    if (!holds_take(g->driver->holds, &q->hold)) {
+        int error = errno;
+
+        qemu_close(q);
+        return driver_fail(error_from_errno(error), "cannot note its hold: %s", strerror(error));
+    }
+    g->qemu = *q;
+    watch(g);
+    return DRIVER_DONE;
+}
+
+struct state guest_state_folder(const struct guest *g, const struct value *properties)
+{
+    struct driver *d = g->driver;
+
+    return (struct state){.folder = type_get_text(d->type, properties, "StatePath", &d->call),
+                          .guest = g->name,
+                          .token = d->token,
+                          .arena = &d->call};
+}
+
+/* ------------------------------------------------------------------ its name */
+
+struct name_search {
+    unsigned depth;
+    bool in_name;
+    struct bytes name;
+};
+
+static void on_element(void *data, const char *element, const char **attributes)
+{
+    struct name_search *search = data;
+
+    (void)attributes;
+    search->in_name = ++search->depth == 2 && strcmp(element, "name") == 0;
+}
+
+static void on_element_end(void *data, const char *element)
+{
+    struct name_search *search = data;
+
+    (void)element;
+    search->depth--;
+    search->in_name = false;
+}
+
+static void on_characters(void *data, const char *text, int len)
+{
+    struct name_search *search = data;
+
+    if (search->in_name)
+        bytes_append(&search->name, text, (size_t)len);
+}
+
+static enum driver_outcome find_name(struct guest *g, const char *path)
+{
+    struct name_search search = {.name = BYTES_INIT};
+    XML_Parser parser = XML_ParserCreate(NULL);
+    enum driver_outcome outcome = DRIVER_DONE;
+
+    if (parser == NULL)
+        return driver_fail(ERROR_NOT_ENOUGH_MEMORY, "no memory to read %s", path);
+    XML_SetUserData(parser, &search);
+    XML_SetElementHandler(parser, on_element, on_element_end);
+    XML_SetCharacterDataHandler(parser, on_characters);
+    if (XML_Parse(parser, g->xml, (int)strlen(g->xml), XML_TRUE) != XML_STATUS_OK)
+        outcome =
+            driver_say(DRIVER_NOT_HERE, ERROR_INVALID_DATA, "%s, line %lu: %s", path,
+                       XML_GetCurrentLineNumber(parser), XML_ErrorString(XML_GetErrorCode(parser)));
+    else if (search.name.len == 0 || memchr(search.name.data, '/', search.name.len) != NULL)
+        outcome = driver_say(DRIVER_NOT_HERE, ERROR_INVALID_DATA,
+                             "%s gives the domain no valid <name>", path);
+    else
+        g->name = arena_strndup(&g->driver->arena, (char *)search.name.data, search.name.len);
+    XML_ParserFree(parser);
+    bytes_release(&search.name);
+    return outcome;
+}
+
+static enum driver_outcome read_xml(struct guest *g, const char *path)
+{
+    char *text = arena_alloc(&g->driver->call, XML_BYTES_MAX + 1);
+    FILE *file = fopen(path, "re");
+    size_t len = file != NULL ? fread(text, 1, XML_BYTES_MAX, file) : 0;
+    int error = file == NULL || ferror(file) ? errno : 0;
+
+    if (file != NULL)
+        fclose(file);
+    if (error != 0 || len == XML_BYTES_MAX)
+        return driver_say(DRIVER_NOT_HERE, error_from_errno(error != 0 ? error : EFBIG),
+                          "cannot read %s: %s; each node needs the file that Domain names", path,
+                          strerror(error != 0 ? error : EFBIG));
+    g->xml = arena_strndup(&g->driver->arena, text, len);
+    return find_name(g, path);
+}
+
+static bool is_uuid(const char *text)
+{
+    size_t digits = 0;
+
+    for (const char *at = text; *at != '\0'; at++)
+        digits += *at != '-';
+    return digits == UUID_DIGITS && text[strspn(text, "0123456789abcdefABCDEF-")] == '\0';
+}
+
+enum driver_outcome guest_identify(struct guest *g)
+{
+    struct driver *d = g->driver;
+    const char *given = type_get_text(d->type, d->properties, "Domain", &d->arena);
+    char error[CONNECTION_ERROR_BYTES];
+
+    if (g->name != NULL)
+        return DRIVER_DONE;
+    if (given[0] == '/')
+        return read_xml(g, given);
+    if (strchr(given, '/') != NULL)
+        return driver_say(DRIVER_NOWHERE, ERROR_CLUSTER_RESOURCE_CONFIGURATION_ERROR,
+                          "Domain must be a name, a UUID or an absolute path, not %s", given);
+    if (is_uuid(given) && !guest_look_up(g, error))
+        return driver_fail(ERROR_SERVICE_NOT_ACTIVE, "%s; start or restart libvirtd", error);
+    g->name =
+        g->domain != NULL ? arena_printf(&d->arena, "%s", virDomainGetName(g->domain)) : given;
+    return DRIVER_DONE;
+}
+
+/* ------------------------------------------------------------------- libvirt */
+
+bool guest_look_up(struct guest *g, char error[CONNECTION_ERROR_BYTES])
+{
+    guest_end_call(g);
+    driver_progress(CONNECTION_WAIT_MS + CONNECTION_CALL_MS, "libvirtd at %s", g->uri);
+    g->connection = connection_get(CONNECTION_WAIT_MS);
+    if (g->connection == NULL) {
+        connection_describe(error);
+        return false;
+    }
+    if (g->name != NULL)
+        g->domain = virDomainLookupByName(g->connection, g->name);
+    else
+        g->domain = virDomainLookupByUUIDString(g->connection, driver_text(g->driver, "Domain"));
+    if (g->domain != NULL || virGetLastErrorCode() == VIR_ERR_NO_DOMAIN)
+        return true;
+    snprintf(error, CONNECTION_ERROR_BYTES, "libvirtd: %s", virGetLastErrorMessage());
+    return false;
+}
+
+int guest_state(const struct guest *g, int *ret_reason)
+{
+    int state;
+
+    if (g->domain != NULL && virDomainGetState(g->domain, &state, ret_reason, 0) == 0)
+        return state;
+    if (ret_reason != NULL)
+        *ret_reason = 0;
+    return g->domain == NULL || virGetLastErrorCode() == VIR_ERR_NO_DOMAIN ? VIR_DOMAIN_SHUTOFF
+                                                                           : VIR_DOMAIN_NOSTATE;
+}
+
+static const char *ticket_element(const struct guest *g, uint64_t ticket)
+{
+    return arena_printf(&g->driver->call, "<ticket>%" PRIu64 "</ticket>", ticket);
+}
+
+bool guest_set_ticket(const struct guest *g, uint64_t ticket)
+{
+    return virDomainSetMetadata(g->domain, VIR_DOMAIN_METADATA_ELEMENT, ticket_element(g, ticket),
+                                "holdfast", TICKET_NAMESPACE, VIR_DOMAIN_AFFECT_LIVE) == 0;
+}
+
+bool guest_has_ticket(const struct guest *g, uint64_t ticket)
+{
+    char *element = virDomainGetMetadata(g->domain, VIR_DOMAIN_METADATA_ELEMENT, TICKET_NAMESPACE,
+                                         VIR_DOMAIN_AFFECT_LIVE);
+    bool has = element != NULL && strstr(element, ticket_element(g, ticket)) != NULL;
+
+    free(element);
+    return has;
+}

@@ -1,0 +1,56 @@
+/* The guest of a "Virtual Machine" resource: what the driver's calls share.
+ *
+ * Invariant: a guest executes only while its process is held (resources/run/holds.h), so the
+ * guardian can end it without libvirtd. The driver has libvirt start, restore and migrate guests
+ * paused, takes the hold, and only then resumes the guest. A paused copy that nobody holds does no
+ * harm. It is resumed only with the ticket of a migration (state.h), and destroyed otherwise. */
+#ifndef HOLDFAST_RESOURCES_VM_GUEST_H
+#define HOLDFAST_RESOURCES_VM_GUEST_H
+
+#include "resources/driver/driver.h"
+#include "resources/types/vm/connection.h"
+#include "resources/types/vm/qemu.h"
+#include "resources/types/vm/state.h"
+
+struct guest {
+    struct driver *driver;
+    const char *uri;  /* NULL: Uri is not the node's own libvirt, and nothing may be done. */
+    const char *name; /* NULL: not known yet. */
+    const char *xml;  /* The contents of Domain's file; NULL: Domain is no file, or is not read. */
+    struct qemu qemu; /* Open only if it is held. */
+    /* Owned, and given back at the end of each call; NULL: none. */
+    virConnectPtr connection;
+    virDomainPtr domain;
+};
+
+/* Prepare the guest, and begin to connect to libvirtd. Opens the process that a former driver
+ * holds, if it still runs. Once in a process. */
+void guest_init(struct guest *g, struct driver *d);
+void guest_end_call(struct guest *g);
+
+/* Get a URI with {node} and {host} replaced. */
+const char *guest_expand(const char *pattern, const char *node, const char *host, struct arena *a);
+/* Learn the name from the property Domain. Asks libvirtd only if that is a UUID. */
+enum driver_outcome guest_identify(struct guest *g);
+/* Set `connection`, and `domain` if libvirt knows the guest. Returns false, with the cause in
+ * `error`, if libvirtd does not answer. */
+bool guest_look_up(struct guest *g, char error[CONNECTION_ERROR_BYTES]);
+/* Get the guest's state as virDomainGetState() has it: VIR_DOMAIN_SHUTOFF if libvirt does not know
+ * the guest, VIR_DOMAIN_NOSTATE if it cannot tell. `ret_reason` may be NULL. */
+int guest_state(const struct guest *g, int *ret_reason);
+/* Hold the open process `q`, which is taken, and watch the guest. */
+enum driver_outcome guest_hold(struct guest *g, struct qemu *q);
+/* Get the guest's part of StatePath as `properties` have it; its folder is "" if none is set. */
+struct state guest_state_folder(const struct guest *g, const struct value *properties);
+
+/* The ticket of a migration is a note in the running guest's XML, and so travels with it. */
+bool guest_set_ticket(const struct guest *g, uint64_t ticket);
+bool guest_has_ticket(const struct guest *g, uint64_t ticket);
+
+/* start.c: online() and clean_up() of resources/driver/driver.h. */
+enum driver_outcome guest_start(struct guest *g);
+void guest_undo_start(struct guest *g);
+/* stop.c: offline(). */
+enum driver_outcome guest_stop(struct guest *g);
+
+#endif

@@ -1,0 +1,152 @@
+#include "resources/types/vm/qemu.h"
+
+#include <fcntl.h>
+#include <limits.h>
+#include <poll.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/ioctl.h>
+#include <sys/pidfd.h>
+#include <unistd.h>
+
+#include "resources/run/hold_process.h"
+
+enum { TERM_MS = 2000, KILL_MS = 5000, REAP_MS = 300, REAP_STEP_MS = 10 };
+
+/* Copy the name from "guest=NAME,more", in which a comma of the name is doubled. */
+static void copy_name(const char *option, char name[GUEST_NAME_BYTES])
+{
+    const char *at = strncmp(option, "guest=", 6) == 0 ? option + 6 : option;
+    size_t len = 0;
+
+    for (; *at != '\0' && len + 1 < GUEST_NAME_BYTES; at++) {
+        if (*at == ',' && *++at != ',')
+            break;
+        name[len++] = *at;
+    }
+    name[len] = '\0';
+}
+
+static void read_command_line(struct qemu *q)
+{
+    char path[32], *word = NULL;
+    size_t size = 0;
+    FILE *words;
+
+    snprintf(path, sizeof path, "/proc/%d/cmdline", (int)q->hold.process.pid);
+    words = fopen(path, "re");
+    if (words == NULL)
+        return;
+    while (getdelim(&word, &size, '\0', words) > 0) {
+        if (strcmp(word, "-name") == 0 && getdelim(&word, &size, '\0', words) > 0)
+            copy_name(word, q->name);
+        else if (strcmp(word, "-uuid") == 0 && getdelim(&word, &size, '\0', words) > 0)
+            snprintf(q->uuid, sizeof q->uuid, "%s", word);
+    }
+    free(word);
+    fclose(words);
+}
+
+bool qemu_open(const struct hold *hold, struct qemu *ret)
+{
+    *ret = (struct qemu){.hold = *hold, .fd = hold_process_open(hold)};
+    if (ret->fd >= 0)
+        read_command_line(ret);
+    if (qemu_has_ended(ret, 0))
+        qemu_close(ret);
+    return ret->fd >= 0;
+}
+
+void qemu_close(struct qemu *q)
+{
+    if (q->fd >= 0)
+        close(q->fd);
+    q->fd = -1;
+}
+
+/* Open the guest's pid file, which libvirtd keeps in a folder beside its socket. */
+static int open_pid_file(const char *uri, const char *name)
+{
+    const char *socket = strstr(uri, "socket="), *folder = "/run/libvirt";
+    size_t len = strlen(folder);
+    char path[PATH_MAX];
+
+    if (socket != NULL) {
+        const char *slash;
+
+        folder = socket + strlen("socket=");
+        slash = memrchr(folder, '/', strcspn(folder, "&"));
+        len = slash != NULL ? (size_t)(slash - folder) : 0;
+    }
+    snprintf(path, sizeof path, "%.*s/qemu/%s.pid", (int)len, folder, name);
+    return open(path, O_RDONLY | O_CLOEXEC);
+}
+
+/* Get the process that has locked the file; 0 if it cannot be seen, -1 if there is none. */
+static pid_t locker(int fd)
+{
+    struct flock lock = {.l_type = F_WRLCK, .l_whence = SEEK_SET};
+
+    if (fd < 0 || fcntl(fd, F_GETLK, &lock) != 0 || lock.l_type == F_UNLCK)
+        return -1;
+    return lock.l_pid > 0 ? lock.l_pid : 0;
+}
+
+enum qemu_found qemu_find(const char *uri, const char *name, struct qemu *ret)
+{
+    int file = open_pid_file(uri, name);
+    pid_t pid = locker(file);
+    struct hold hold;
+
+    ret->fd = -1;
+    /* The second look at the lock proves that the id was not reused before it was opened. */
+    if (hold_process_init(&hold, pid) && qemu_open(&hold, ret) && locker(file) != pid)
+        qemu_close(ret);
+    if (file >= 0)
+        close(file);
+    if (ret->fd >= 0)
+        return QEMU_FOUND;
+    return pid == 0 ? QEMU_HIDDEN : QEMU_NONE;
+}
+
+bool qemu_has_ended(const struct qemu *q, uint32_t limit_ms)
+{
+    struct pollfd process = {.fd = q->fd, .events = POLLIN};
+
+    return q->fd < 0 || poll(&process, 1, limit_ms < INT_MAX ? (int)limit_ms : INT_MAX) == 1;
+}
+
+bool qemu_turn_off(const struct qemu *q)
+{
+    pidfd_send_signal(q->fd, SIGTERM, NULL, 0);
+    if (qemu_has_ended(q, TERM_MS))
+        return true;
+    pidfd_send_signal(q->fd, SIGKILL, NULL, 0);
+    return qemu_has_ended(q, KILL_MS);
+}
+
+/* PIDFD_GET_INFO is newer than the headers of Debian 12. The kernel has the status once the
+ * process's parent has reaped it. */
+bool qemu_wait_status(const struct qemu *q, int *ret)
+{
+    enum { INFO_EXIT = 1 << 3 };
+    struct {
+        uint64_t mask;
+        uint32_t others[13];
+        int32_t status;
+    } info;
+
+    for (int waited_ms = 0; waited_ms < REAP_MS; waited_ms += REAP_STEP_MS) {
+        info.mask = INFO_EXIT;
+        if (ioctl(q->fd, _IOWR(0xff, 11, info), &info) != 0)
+            return false;
+        if ((info.mask & INFO_EXIT) != 0) {
+            *ret = info.status;
+            return true;
+        }
+        poll(NULL, 0, REAP_STEP_MS);
+    }
+    return false;
+}

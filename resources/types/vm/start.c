@@ -1,0 +1,301 @@
+/* Brings the guest online: takes it over, receives it from a migration, restores it or boots it.
+ *
+ * libvirtd finishes a start even if the driver is killed meanwhile. So a HOLD_UNDO stands from
+ * before the request until the paused guest is held and its saved state is used up. Otherwise a
+ * forgotten paused guest would keep its memory and the locks on its disks. */
+#include <errno.h>
+#include <poll.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "base/error.h"
+#include "resources/types/vm/guest.h"
+#include "resources/types/vm/transfer.h"
+
+#define UNDO_WORDS ": the start of guest " /* In the hold's path, before the guest's name. */
+
+enum { NOTICE_MS = 5000, NOTICE_STEP_MS = 20, UNDO_LIMIT_MS = 60000, UNDO_QUIET_MS = 500 };
+
+struct start {
+    struct guest *guest;
+    struct state state;
+    struct state_files files;
+    bool may_run_unheld; /* A guest that was there before is not known to be paused or gone. */
+    const char *how;     /* For people. */
+};
+
+static enum driver_outcome fail_in_libvirt(const char *doing)
+{
+    return driver_fail(ERROR_RESOURCE_FAILED, "libvirt cannot %s the guest: %s", doing,
+                       virGetLastErrorMessage());
+}
+
+static enum driver_outcome fail_to_see(const struct guest *g)
+{
+    return driver_say(DRIVER_NOT_HERE, ERROR_NOT_SUPPORTED,
+                      "cannot find the process of guest %s, so could not end it in time; run "
+                      "Holdfast as root where it sees libvirt's processes and /run/libvirt",
+                      g->name);
+}
+
+/* ----------------------------------------------------------------- StatePath */
+
+static enum driver_outcome read_states(struct start *s)
+{
+    const char *folder = s->state.folder;
+
+    if (folder[0] == '\0')
+        return DRIVER_DONE;
+    if (folder[0] != '/')
+        return driver_say(DRIVER_NOWHERE, ERROR_CLUSTER_RESOURCE_CONFIGURATION_ERROR,
+                          "StatePath must be an absolute path, not %s", folder);
+    driver_progress(CONNECTION_CALL_MS, "the folder %s", folder);
+    if (!state_read(&s->state, &s->files))
+        return driver_say(DRIVER_NOT_HERE, error_from_errno(errno),
+                          "cannot read StatePath %s: %s; the guest may have a saved state there: "
+                          "mount or make the folder",
+                          folder, strerror(errno));
+    if (s->files.later != NULL)
+        return driver_fail(ERROR_INVALID_STATE,
+                           "%s is from a later owner, another group or another cluster; if the "
+                           "guest runs nowhere, remove its files there",
+                           s->files.later);
+    return DRIVER_DONE;
+}
+
+static enum driver_outcome use_up_states(const struct start *s)
+{
+    if (s->state.folder[0] == '\0')
+        return DRIVER_DONE;
+    driver_progress(CONNECTION_CALL_MS, "the folder %s", s->state.folder);
+    if (state_use_up(&s->state))
+        return DRIVER_DONE;
+    return driver_say(DRIVER_NOT_HERE, error_from_errno(errno),
+                      "cannot note in StatePath %s that the guest runs: %s; make it writable",
+                      s->state.folder, strerror(errno));
+}
+
+/* ------------------------------------------------------ a guest that is there */
+
+/* Find the guest's process. If it has none, wait until libvirt has noticed that. */
+static enum qemu_found find_process(const struct guest *g, struct qemu *ret)
+{
+    for (int waited_ms = 0; waited_ms < NOTICE_MS; waited_ms += NOTICE_STEP_MS) {
+        enum qemu_found found = qemu_find(g->uri, g->name, ret);
+
+        if (found != QEMU_NONE || guest_state(g, NULL) == VIR_DOMAIN_SHUTOFF)
+            return found;
+        poll(NULL, 0, NOTICE_STEP_MS);
+    }
+    return QEMU_HIDDEN;
+}
+
+/* Return whether the guest is gone. */
+static bool destroy(const struct guest *g)
+{
+    return guest_state(g, NULL) == VIR_DOMAIN_SHUTOFF || virDomainDestroy(g->domain) == 0 ||
+           guest_state(g, NULL) == VIR_DOMAIN_SHUTOFF;
+}
+
+static enum driver_outcome take_over(struct start *s, bool is_running)
+{
+    struct qemu q;
+    enum qemu_found found = find_process(s->guest, &q);
+    enum driver_outcome outcome;
+
+    if (found != QEMU_FOUND)
+        return found == QEMU_NONE ? DRIVER_DONE : fail_to_see(s->guest);
+    s->how = is_running ? "taken over: the guest was running already" : "migrated live";
+    /* A running guest has made each saved state old. If that cannot be noted, the guest is refused
+     * and runs on; with a hold it would be killed. */
+    outcome = is_running ? use_up_states(s) : DRIVER_DONE;
+    if (outcome == DRIVER_DONE)
+        return guest_hold(s->guest, &q);
+    qemu_close(&q);
+    return outcome;
+}
+
+/* Hold or destroy a guest that libvirt has already. */
+static enum driver_outcome meet(struct start *s)
+{
+    struct guest *g = s->guest;
+    const struct state_file *moved = &s->files.newest[STATE_MOVED];
+    int state = guest_state(g, NULL);
+
+    if (state == VIR_DOMAIN_SHUTOFF)
+        return DRIVER_DONE;
+    if (state == VIR_DOMAIN_NOSTATE)
+        return fail_in_libvirt("tell the state of");
+    if (state != VIR_DOMAIN_PAUSED && state != VIR_DOMAIN_CRASHED)
+        return take_over(s, true);
+    if (moved->path != NULL && guest_has_ticket(g, moved->ticket))
+        return take_over(s, false);
+    driver_log("destroying a paused copy of the guest: it may be older than the guest's disks");
+    return destroy(g) ? DRIVER_DONE : fail_in_libvirt("destroy a paused copy of");
+}
+
+/* ---------------------------------------------------------------- a new guest */
+
+static enum driver_outcome create_paused(struct start *s)
+{
+    struct guest *g = s->guest;
+    struct driver *d = g->driver;
+    const char *saved = s->files.newest[STATE_SAVED].path;
+    struct transfer t = {.kind = TRANSFER_BOOT,
+                         .connection = g->connection,
+                         .limit_ms = driver_number(d, "TransferTimeout")};
+    struct hold undo = {.kind = HOLD_UNDO, .undo.limit_ms = UNDO_LIMIT_MS};
+    char error[CONNECTION_ERROR_BYTES];
+    enum transfer_result result;
+    struct qemu q;
+
+    if (saved != NULL || g->xml != NULL) {
+        t.kind = saved != NULL ? TRANSFER_RESTORE : TRANSFER_CREATE;
+        t.text = saved != NULL ? saved : g->xml;
+    } else {
+        t.domain = g->domain;
+    }
+    snprintf(undo.path, sizeof undo.path, UNDO_WORDS "%s", g->name);
+    if (!holds_take(d->holds, &undo))
+        return driver_fail(error_from_errno(errno), "cannot note its hold: %s", strerror(errno));
+    result = transfer_run(&t, error);
+    if (result != TRANSFER_DONE && saved != NULL)
+        return driver_fail(
+            ERROR_RESOURCE_FAILED,
+            "cannot restore the guest: %s; its state is kept: remove %s to boot anew", error,
+            saved);
+    if (result != TRANSFER_DONE)
+        return driver_fail(ERROR_RESOURCE_FAILED, "cannot start the guest: %s", error);
+    s->how = saved != NULL ? "resumed from its saved state" : "booted";
+    if (qemu_find(g->uri, g->name, &q) != QEMU_FOUND)
+        return fail_to_see(g);
+    return guest_hold(g, &q);
+}
+
+/* Keep libvirt from running the guest by itself, or from a state of its own. */
+static void claim(const struct guest *g)
+{
+    int autostart = 0;
+
+    if (virDomainGetAutostart(g->domain, &autostart) == 0 && autostart != 0)
+        driver_log(virDomainSetAutostart(g->domain, 0) == 0
+                       ? "libvirt's autostart of the guest is off now; turn it off on all nodes"
+                       : "libvirt starts the guest at each boot: run virsh autostart --disable");
+    if (virDomainHasManagedSaveImage(g->domain, 0) == 1 &&
+        virDomainManagedSaveRemove(g->domain, 0) == 0)
+        driver_log("removed libvirt's managed save image: it may be older than the guest's disks");
+}
+
+/* Let the held guest run. */
+static enum driver_outcome release(struct start *s)
+{
+    struct guest *g = s->guest;
+    enum driver_outcome outcome = use_up_states(s);
+    char error[CONNECTION_ERROR_BYTES];
+    int state;
+
+    if (outcome != DRIVER_DONE)
+        return outcome;
+    holds_drop(g->driver->holds, HOLD_UNDO);
+    if (!guest_look_up(g, error))
+        return driver_fail(ERROR_SERVICE_NOT_ACTIVE, "%s; start or restart libvirtd", error);
+    state = guest_state(g, NULL);
+    if (state == VIR_DOMAIN_SHUTOFF)
+        return driver_fail(ERROR_RESOURCE_FAILED, "qemu ended at once; see libvirt's log of %s",
+                           g->name);
+    if (state == VIR_DOMAIN_NOSTATE ||
+        (state == VIR_DOMAIN_PAUSED && virDomainResume(g->domain) != 0))
+        return fail_in_libvirt("resume");
+    claim(g);
+    return driver_say(DRIVER_DONE, 0, "%s", s->how);
+}
+
+static enum driver_outcome start(struct start *s)
+{
+    struct guest *g = s->guest;
+    char error[CONNECTION_ERROR_BYTES];
+    enum driver_outcome outcome;
+
+    if (!guest_look_up(g, error))
+        return driver_fail(ERROR_SERVICE_NOT_ACTIVE, "%s; start or restart libvirtd", error);
+    if (g->domain == NULL && g->xml == NULL)
+        return driver_say(DRIVER_NOT_HERE, ERROR_NOT_FOUND,
+                          "libvirt on this node has no domain %s; define it with virsh define, or "
+                          "give Domain the path of an XML file",
+                          g->name);
+    s->may_run_unheld = guest_state(g, NULL) != VIR_DOMAIN_PAUSED;
+    s->state = guest_state_folder(g, g->driver->properties);
+    outcome = read_states(s);
+    if (outcome == DRIVER_DONE && g->qemu.fd < 0)
+        outcome = meet(s);
+    if (outcome == DRIVER_DONE && g->qemu.fd < 0)
+        outcome = create_paused(s);
+    return outcome == DRIVER_DONE ? release(s) : outcome;
+}
+
+enum driver_outcome guest_start(struct guest *g)
+{
+    struct driver *d = g->driver;
+    struct start s = {.guest = g, .may_run_unheld = true, .how = "running"};
+    enum driver_outcome outcome;
+    struct qemu q;
+
+    if (g->uri == NULL)
+        return driver_say(DRIVER_NOWHERE, ERROR_CLUSTER_RESOURCE_CONFIGURATION_ERROR,
+                          "Uri must be qemu:///system or qemu+unix:///system?socket=PATH: a node "
+                          "can end only its own guests in time");
+    if (g->qemu.fd < 0)
+        holds_drop(d->holds, HOLD_PROCESS); /* A former driver's guest has ended. */
+    outcome = guest_identify(g);
+    if (outcome == DRIVER_DONE)
+        outcome = start(&s);
+    if (outcome == DRIVER_DONE || g->name == NULL || !holds_are_empty(d->holds) ||
+        !s.may_run_unheld || qemu_find(g->uri, g->name, &q) == QEMU_NONE)
+        return outcome;
+    /* The guest was refused and runs on here, so no other node may start it. */
+    qemu_close(&q);
+    return DRIVER_NOWHERE;
+}
+
+/* ------------------------------------------------------------------ clean-up */
+
+/* Return whether libvirt has neither a guest nor, as far as can be told, a start under way. */
+static bool undo_in_libvirt(struct guest *g)
+{
+    char error[CONNECTION_ERROR_BYTES];
+
+    if (!guest_look_up(g, error))
+        return g->connection == NULL && connection_describe(error);
+    /* A start may first examine qemu for seconds, unseen. This call waits for that. */
+    free(virConnectGetCapabilities(g->connection));
+    if (!guest_look_up(g, error) || !destroy(g))
+        return false;
+    poll(NULL, 0, UNDO_QUIET_MS);
+    return guest_look_up(g, error) && guest_state(g, NULL) == VIR_DOMAIN_SHUTOFF;
+}
+
+/* Return whether the guest has no process any more. */
+static bool undo_process(const struct guest *g)
+{
+    struct qemu q;
+    bool ended = qemu_find(g->uri, g->name, &q) != QEMU_FOUND || qemu_turn_off(&q);
+
+    qemu_close(&q);
+    return ended;
+}
+
+void guest_undo_start(struct guest *g)
+{
+    struct driver *d = g->driver;
+    struct hold undo;
+
+    if (!holds_find(d->holds, HOLD_UNDO, &undo))
+        return;
+    g->name = arena_printf(&d->arena, "%s", undo.path + strlen(UNDO_WORDS));
+    undo_process(g); /* Free the disks now, even if libvirtd hangs. */
+    if (undo_in_libvirt(g) && undo_process(g))
+        holds_drop(d->holds, HOLD_UNDO);
+    else
+        driver_log("libvirtd may still be starting guest %s, paused; restart libvirtd if it hangs",
+                   g->name);
+}

@@ -1,0 +1,59 @@
+/* The folder StatePath, which all nodes share. Its files are named GUEST.TOKEN.KIND, after the
+ * fencing token of the owner that made them:
+ *
+ *   ran             the guest may have run under this token; an empty file
+ *   saving          a state that libvirt is writing; never resumed
+ *   saved           a complete state
+ *   moving-TICKET   a live migration has begun; an empty file
+ *   moved-TICKET    it has succeeded: the paused copy that carries TICKET is the guest
+ *
+ * Invariant: a guest is resumed only from the last instant at which it ran. An older state does not
+ * fit the guest's disks and would corrupt them, and libvirt restores any file any number of times.
+ * Three rules keep the invariant:
+ *
+ * 1. A file becomes `saved` or `moved` only after the guest's process has ended.
+ * 2. Before a guest runs, its owner makes its `ran` and removes all other files, durably.
+ * 3. A file with a lower token than a `ran` does not count. A former owner that was frozen may
+ *    still finish a save after its successor has started the guest.
+ *
+ * Functions that return bool set errno with false. They block while the storage hangs. */
+#ifndef HOLDFAST_RESOURCES_VM_STATE_H
+#define HOLDFAST_RESOURCES_VM_STATE_H
+
+#include "base/value.h"
+
+enum state_kind { STATE_RAN, STATE_SAVING, STATE_SAVED, STATE_MOVING, STATE_MOVED, STATE_KINDS };
+
+/* One guest's part of the folder, as the owner with `token` sees it. All members are borrowed. */
+struct state {
+    const char *folder, *guest;
+    uint64_t token;
+    struct arena *arena; /* For the paths that the functions return. */
+};
+
+struct state_file {
+    const char *path; /* NULL: there is no such file. */
+    uint64_t token, ticket;
+};
+
+struct state_files {
+    struct state_file newest[STATE_KINDS]; /* Of each kind, without those that do not count. */
+    const char *later; /* A file with a higher token than the owner's; NULL: none. */
+};
+
+bool state_read(const struct state *s, struct state_files *ret);
+/* Carry out rule 2. Fails with ESTALE if there is a file of a later owner. */
+bool state_use_up(const struct state *s);
+
+/* Get the path of this owner's file of a kind. `ticket` is 0 for kinds that have none. */
+const char *state_path(const struct state *s, enum state_kind kind, uint64_t ticket);
+/* Make an empty file. */
+bool state_mark(const char *path);
+/* Return whether libvirt has written the whole state at `path`. */
+bool state_is_complete(const char *path);
+/* Give the file `from` the name `to`, once its contents are durable, and make the name durable. */
+bool state_commit(const struct state *s, const char *from, const char *to);
+/* Remove this owner's `saving` and `moving` files. */
+bool state_abandon(const struct state *s);
+
+#endif

@@ -1,0 +1,36 @@
+/* The calls of libvirt that take as long as the guest is large. Each runs in a thread, while the
+ * main thread reports progress to the monitor. Main thread only. */
+#ifndef HOLDFAST_RESOURCES_VM_TRANSFER_H
+#define HOLDFAST_RESOURCES_VM_TRANSFER_H
+
+#include "resources/types/vm/connection.h"
+
+/* A guest that any of these makes, here or on another node, is paused. */
+enum transfer_kind {
+    TRANSFER_BOOT,    /* `domain` */
+    TRANSFER_CREATE,  /* `connection`; `text` is the XML of a domain. */
+    TRANSFER_RESTORE, /* `connection`; `text` is the path of the state. */
+    TRANSFER_SAVE,    /* `domain`; `text` is the path of the state. */
+    TRANSFER_MIGRATE, /* `domain`; `text` is the other libvirtd's URI; `data_uri` */
+    TRANSFER_AWAIT,   /* `domain`: wait for the end of a transfer that a former driver began. */
+};
+
+/* All members are borrowed during transfer_run(). */
+struct transfer {
+    enum transfer_kind kind;
+    virConnectPtr connection;
+    virDomainPtr domain;
+    const char *text, *data_uri;
+    uint32_t limit_ms; /* Then a save or migration is aborted, and any other transfer given up. */
+};
+
+enum transfer_result {
+    TRANSFER_DONE,
+    TRANSFER_FAILED,  /* libvirtd has answered with an error. */
+    TRANSFER_UNKNOWN, /* libvirtd has not answered, and may still carry the transfer out. */
+};
+
+/* Unless the transfer is done, `error` says why. */
+enum transfer_result transfer_run(const struct transfer *t, char error[CONNECTION_ERROR_BYTES]);
+
+#endif

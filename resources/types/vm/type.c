@@ -1,0 +1,55 @@
+/* Describes the type "Virtual Machine". */
+#include "resources/types/describe.h"
+#include "resources/types/vm/actions.h"
+
+#define OFFLINE_WORDS                                                                      \
+    {"turn-off", ACTION_TURN_OFF}, {"save", ACTION_SAVE}, {"shut-down", ACTION_SHUT_DOWN}, \
+    {                                                                                      \
+        "shut-down-force", ACTION_SHUT_DOWN_FORCE                                          \
+    }
+
+static const struct measure_word offline_words[] = {OFFLINE_WORDS, {NULL, 0}};
+static const struct measure_word instruction_words[] = {
+    OFFLINE_WORDS, {"live-migrate", ACTION_MIGRATE}, {NULL, 0}};
+static const struct measure_word shutdown_words[] = {{"offline", 0}, {"fail", 1}, {NULL, 0}};
+
+static const struct type_property properties[] = {
+    TEXT("Domain", "",
+         "name or UUID of a domain that libvirt knows on each node, or the absolute path of its "
+         "XML file",
+         .required = true),
+    TEXT("StatePath", "",
+         "folder for saved states, the same on all nodes; empty: the guest is never saved"),
+    NUMBER("OfflineAction", 1, ACTION_SHUT_DOWN_FORCE, "how the guest goes offline",
+           .measure = {.words = offline_words}),
+    NUMBER("ShutdownAction", 0, 1, "what follows when the guest shuts itself down",
+           .measure = {.words = shutdown_words}),
+    SWITCH("CheckHeartbeat", 0, "1: a silent guest agent is an embedded failure"),
+    NUMBER("HeartbeatTimeout", 120000, UINT32_MAX,
+           "time that the guest agent may be silent, also while the guest boots", MS, .min = 1),
+    NUMBER("StopTimeout", 120000, UINT32_MAX, "time for the guest to shut down", MS, .min = 1),
+    NUMBER("TransferTimeout", 600000, UINT32_MAX,
+           "time for libvirt to start, save, restore or migrate the guest", MS, .min = 1),
+    SWITCH("LiveMigration", 0, "1: a move without an instruction migrates the running guest"),
+    TEXT("Uri", "qemu:///system", "the node's own libvirt; {node} stands for the node's name"),
+    TEXT("MigrationUri", "qemu+ssh://{host}/system",
+         "libvirt of the node that a live migration goes to; {node} and {host} stand for its name "
+         "and address"),
+    TEXT("MigrationDataUri", "tcp://{host}",
+         "where a live migration sends the guest's memory; {node} and {host} as in MigrationUri"),
+};
+
+const struct type vm_type = {
+    .name = "Virtual Machine",
+    .alias = "vm",
+    .description = "runs a guest of libvirt and QEMU; saves, restores and migrates it",
+    .looks_alive_ms = 5000,
+    .is_alive_ms = 60000,
+    .properties = properties,
+    .property_count = COUNT(properties),
+    .instruction_max = ACTION_MIGRATE,
+    .instruction = {.words = instruction_words},
+    .driver = "vm",
+    .shorthand = "vm:",
+    .shorthand_property = "Domain",
+};

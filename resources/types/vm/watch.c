@@ -1,0 +1,228 @@
+#include "resources/types/vm/watch.h"
+
+#include <libvirt/libvirt-qemu.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/eventfd.h>
+
+#include "base/clock.h"
+#include "resources/driver/driver.h"
+#include "resources/types/vm/connection.h"
+#include "resources/types/vm/qemu.h"
+#include "resources/types/vm/threads.h"
+
+enum { LOOK_MS = 5000, LOOK_SOON_MS = 500, PING_S = 5, ENDING_WAIT_MS = 3000 };
+
+static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
+static pthread_cond_t changed = PTHREAD_COND_INITIALIZER;
+static int health_fd;
+/* Under the lock: */
+static struct watched {
+    char uuid[GUEST_UUID_BYTES]; /* "": no guest yet. */
+    uint32_t heartbeat_ms;
+    bool look_now, resume_wanted;
+    bool has_stopped; /* `ending` is libvirt's last word. */
+    enum ending ending;
+    enum health health;
+} watched;
+
+/* -------------------------------------------------------------------- events */
+
+/* `before` is what the earlier events have told: a shutdown alone does not say who wanted it. */
+static enum ending ending_of_stop(int detail, enum ending before)
+{
+    switch (detail) {
+    case VIR_DOMAIN_EVENT_STOPPED_SHUTDOWN:
+        return before != ENDING_UNKNOWN ? before : ENDING_SHUT_DOWN;
+    case VIR_DOMAIN_EVENT_STOPPED_DESTROYED:
+        return ENDING_DESTROYED;
+    case VIR_DOMAIN_EVENT_STOPPED_CRASHED:
+        return ENDING_PANICKED;
+    case VIR_DOMAIN_EVENT_STOPPED_MIGRATED:
+        return ENDING_MIGRATED;
+    case VIR_DOMAIN_EVENT_STOPPED_SAVED:
+        return ENDING_SAVED;
+    default:
+        return ENDING_DIED;
+    }
+}
+
+static int on_event(virConnectPtr connection, virDomainPtr domain, int event, int detail,
+                    void *data)
+{
+    char uuid[VIR_UUID_STRING_BUFLEN] = "?";
+
+    (void)connection;
+    (void)data;
+    virDomainGetUUIDString(domain, uuid);
+    pthread_mutex_lock(&lock);
+    if (strcmp(uuid, watched.uuid) == 0) {
+        if (event == VIR_DOMAIN_EVENT_STARTED || event == VIR_DOMAIN_EVENT_RESUMED) {
+            watched.has_stopped = false;
+            watched.ending = ENDING_UNKNOWN;
+        } else if (event == VIR_DOMAIN_EVENT_STOPPED && !watched.has_stopped) {
+            watched.has_stopped = true;
+            watched.ending = ending_of_stop(detail, watched.ending);
+        } else if (event == VIR_DOMAIN_EVENT_SHUTDOWN && watched.ending == ENDING_UNKNOWN) {
+            watched.ending =
+                detail == VIR_DOMAIN_EVENT_SHUTDOWN_HOST ? ENDING_SIGNALLED : ENDING_SHUT_DOWN;
+        }
+        watched.look_now = true;
+        pthread_cond_broadcast(&changed);
+    }
+    pthread_mutex_unlock(&lock);
+    return 0;
+}
+
+/* --------------------------------------------------------------------- looks */
+
+/* Since when the guest has been seen in each bad way, without a break; 0: it is not. A libvirtd
+ * that does not answer is a break: it says nothing about the guest. */
+struct since {
+    uint64_t silent_ms, panicked_ms;
+};
+
+static enum health ping(virDomainPtr domain, uint32_t heartbeat_ms, uint64_t silent_ms,
+                        struct since *ret)
+{
+    char *answer = virDomainQemuAgentCommand(domain, "{\"execute\":\"guest-ping\"}", PING_S, 0);
+    int error = virGetLastErrorCode();
+
+    if (answer != NULL) {
+        free(answer);
+        return HEALTH_WELL;
+    }
+    if (error != VIR_ERR_AGENT_UNRESPONSIVE && error != VIR_ERR_ARGUMENT_UNSUPPORTED)
+        return HEALTH_UNKNOWN;
+    ret->silent_ms = silent_ms;
+    return clock_boot_ms() - silent_ms >= heartbeat_ms ? HEALTH_SILENT : HEALTH_UNKNOWN;
+}
+
+static enum health examine(virDomainPtr domain, uint32_t heartbeat_ms, struct since *since)
+{
+    const struct since before = *since;
+    uint64_t now_ms = clock_boot_ms();
+    virDomainJobInfo job;
+    int state, reason;
+
+    *since = (struct since){0};
+    if (domain == NULL || virDomainGetState(domain, &state, &reason, 0) != 0)
+        return HEALTH_UNKNOWN;
+    if (state == VIR_DOMAIN_PAUSED && reason == VIR_DOMAIN_PAUSED_IOERROR)
+        return HEALTH_NO_DISK;
+    /* After a panic libvirt may be about to reset the guest, or be writing a dump of it. */
+    if (state == VIR_DOMAIN_CRASHED && virDomainGetJobInfo(domain, &job) == 0 &&
+        job.type == VIR_DOMAIN_JOB_NONE) {
+        since->panicked_ms = before.panicked_ms != 0 ? before.panicked_ms : now_ms;
+        return now_ms - since->panicked_ms >= LOOK_SOON_MS ? HEALTH_PANICKED : HEALTH_UNKNOWN;
+    }
+    if (state != VIR_DOMAIN_RUNNING)
+        return HEALTH_UNKNOWN;
+    if (heartbeat_ms == 0)
+        return HEALTH_WELL;
+    return ping(domain, heartbeat_ms, before.silent_ms != 0 ? before.silent_ms : now_ms, since);
+}
+
+static void look(const struct watched *w, struct since *since)
+{
+    virDomainPtr domain = connection_get_guest(w->uuid, LOOK_MS);
+    bool resumed = false;
+    enum health health;
+    int state;
+
+    if (w->resume_wanted && domain != NULL && virDomainGetState(domain, &state, NULL, 0) == 0)
+        resumed = state != VIR_DOMAIN_PAUSED || virDomainResume(domain) == 0;
+    health = examine(domain, w->heartbeat_ms, since);
+    if (domain != NULL)
+        virDomainFree(domain);
+    pthread_mutex_lock(&lock);
+    watched.resume_wanted &= !resumed;
+    if (health != HEALTH_UNKNOWN && health != watched.health) {
+        watched.health = health;
+        eventfd_write(health_fd, 1);
+    }
+    pthread_mutex_unlock(&lock);
+}
+
+static uint32_t pause_ms(const struct since *since)
+{
+    if (watched.resume_wanted || since->panicked_ms != 0)
+        return LOOK_SOON_MS;
+    if (watched.heartbeat_ms != 0 && watched.heartbeat_ms / 4 < LOOK_MS)
+        return watched.heartbeat_ms / 4 > LOOK_SOON_MS ? watched.heartbeat_ms / 4 : LOOK_SOON_MS;
+    return LOOK_MS;
+}
+
+static void *keep_looking(void *unused)
+{
+    struct since since = {0};
+
+    for (;;) {
+        uint64_t looked_ms = clock_boot_ms();
+        struct watched copy;
+
+        pthread_mutex_lock(&lock);
+        while (!watched.look_now && thread_wait(&changed, &lock, looked_ms + pause_ms(&since)))
+            continue;
+        watched.look_now = false;
+        copy = watched;
+        pthread_mutex_unlock(&lock);
+        if (copy.uuid[0] != '\0')
+            look(&copy, &since);
+    }
+    return unused;
+}
+
+/* ------------------------------------------------------- for the main thread */
+
+int watch_start(const char *uri)
+{
+    health_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
+    connection_start(uri, on_event);
+    thread_start(keep_looking, NULL);
+    return health_fd;
+}
+
+void watch_guest(const char *uuid, uint32_t heartbeat_ms)
+{
+    pthread_mutex_lock(&lock);
+    watched = (struct watched){.heartbeat_ms = heartbeat_ms, .look_now = true};
+    snprintf(watched.uuid, sizeof watched.uuid, "%s", uuid);
+    pthread_cond_broadcast(&changed);
+    pthread_mutex_unlock(&lock);
+}
+
+enum health watch_health(void)
+{
+    enum health health;
+    eventfd_t count;
+
+    pthread_mutex_lock(&lock);
+    eventfd_read(health_fd, &count);
+    health = watched.health;
+    pthread_mutex_unlock(&lock);
+    return health;
+}
+
+enum ending watch_ending(void)
+{
+    uint64_t until_ms = clock_boot_ms() + ENDING_WAIT_MS;
+    enum ending ending;
+
+    pthread_mutex_lock(&lock);
+    while (watched.uuid[0] != '\0' && !watched.has_stopped &&
+           thread_wait(&changed, &lock, until_ms))
+        continue;
+    ending = watched.ending;
+    pthread_mutex_unlock(&lock);
+    return ending;
+}
+
+void watch_resume(bool wanted)
+{
+    pthread_mutex_lock(&lock);
+    watched.resume_wanted = wanted;
+    watched.look_now |= wanted;
+    pthread_cond_broadcast(&changed);
+    pthread_mutex_unlock(&lock);
+}

@@ -1,0 +1,40 @@
+/* Watches the running guest through libvirt: its events, its state, the heartbeat of its agent.
+ * A thread asks libvirtd, and the functions here only read its results. So a libvirtd that hangs
+ * holds up no check. Main thread only. */
+#ifndef HOLDFAST_RESOURCES_VM_WATCH_H
+#define HOLDFAST_RESOURCES_VM_WATCH_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+enum health {
+    HEALTH_UNKNOWN,
+    HEALTH_WELL,
+    HEALTH_SILENT,   /* The guest agent has not answered for too long. */
+    HEALTH_NO_DISK,  /* qemu has paused the guest after an error of a disk. */
+    HEALTH_PANICKED, /* The guest stands still after a panic, and libvirt keeps it for people. */
+};
+
+enum ending {
+    ENDING_UNKNOWN,
+    ENDING_SHUT_DOWN, /* The guest has powered itself off. */
+    ENDING_SIGNALLED, /* qemu has obeyed a signal such as SIGTERM. */
+    ENDING_DESTROYED,
+    ENDING_PANICKED,
+    ENDING_DIED, /* qemu has ended without a word to libvirt. */
+    ENDING_SAVED,
+    ENDING_MIGRATED,
+};
+
+/* Connect to the libvirtd at `uri`, which is borrowed for ever. Returns a descriptor that is
+ * readable when the health has changed. Once in a process. */
+int watch_start(const char *uri);
+/* Watch this guest from now on. `heartbeat_ms`: how long its agent may be silent; 0: for ever. */
+void watch_guest(const char *uuid, uint32_t heartbeat_ms);
+enum health watch_health(void);
+/* Get why the guest's process has ended. Waits a moment for libvirt to say it. */
+enum ending watch_ending(void);
+/* Have the paused guest resumed as soon as libvirtd answers, or no longer. It must be held. */
+void watch_resume(bool wanted);
+
+#endif

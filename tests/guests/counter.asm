@@ -1,0 +1,103 @@
+; A guest of one boot sector. It writes 1, 2, 3, ... on its first serial line, about 18 lines a
+; second. On the ACPI power button it writes "goodbye" and powers off. It obeys these letters on the
+; serial line:
+;
+;   o  power off     p  report a panic (pvpanic)     i  ignore the power button from now on
+;
+; nasm -f bin -o counter.img counter.asm
+        bits 16
+        org 0x7c00
+
+SERIAL_DATA     equ 0x3f8
+SERIAL_STATUS   equ 0x3fd
+HAS_INPUT       equ 0x01
+TAKES_OUTPUT    equ 0x20
+PM_STATUS       equ 0x600               ; SeaBIOS puts ACPI's registers here.
+PM_ENABLE       equ 0x602
+PM_CONTROL      equ 0x604
+POWER_BUTTON    equ 0x0100
+SLEEP_S5        equ 0x2000
+PVPANIC         equ 0x505
+
+%macro send 3                           ; port, register, value
+        mov dx, %1
+        mov %2, %3
+        out dx, %2
+%endmacro
+
+        cli
+        xor ebp, ebp                    ; The count.
+        mov ds, bp
+        mov ss, bp
+        mov sp, 0x7c00
+        cld
+        sti
+        send PM_ENABLE, ax, POWER_BUTTON
+
+tick:   inc ebp
+        call write_count
+        hlt                             ; Until the timer's next interrupt.
+        mov dx, PM_STATUS
+        in ax, dx
+        test ax, POWER_BUTTON
+        jnz shut_down
+        mov dx, SERIAL_STATUS
+        in al, dx
+        test al, HAS_INPUT
+        jz tick
+        mov dx, SERIAL_DATA
+        in al, dx
+        cmp al, 'o'
+        je power_off
+        cmp al, 'p'
+        je panic
+        cmp al, 'i'
+        jne tick
+        send PM_ENABLE, ax, 0
+        mov si, ignoring
+        call write
+        jmp tick
+
+panic:  send PVPANIC, al, 1
+        jmp halt
+
+shut_down:
+        mov si, goodbye
+        call write
+power_off:
+        send PM_CONTROL, ax, SLEEP_S5
+halt:   hlt
+        jmp halt
+
+write_count:
+        mov si, line_end
+        mov eax, ebp
+        mov ecx, 10
+.digit: xor edx, edx
+        div ecx
+        add dl, '0'
+        dec si
+        mov [si], dl
+        test eax, eax
+        jnz .digit
+        ; Falls through.
+
+write:  mov dx, SERIAL_STATUS           ; Writes the text at si, up to its 0.
+        in al, dx
+        test al, TAKES_OUTPUT
+        jz write
+        lodsb
+        test al, al
+        jz .done
+        mov dx, SERIAL_DATA
+        out dx, al
+        jmp write
+.done:  ret
+
+goodbye:  db "goodbye", 10, 0
+ignoring: db "ignoring", 10, 0
+          times 10 db 0                 ; Room for the digits.
+line_end: db 10, 0
+
+        times 510 - ($ - $$) db 0
+        dw 0xaa55
