@@ -1,0 +1,391 @@
+"""Virtual Machine, with real guests that count (tests/guests/)."""
+import contextlib
+import itertools
+import json
+import os
+import re
+import socketserver
+import sys
+import threading
+
+import pytest
+from hosts import TOP, cluster, wait_for
+
+sys.path.insert(0, str(TOP / "tests/guests"))
+
+from guests import (LIBVIRT, SHARED, Guest, give_libvirt, signal_libvirt,  # noqa: E402
+                    start_libvirt, why_no_guests)
+
+pytestmark = pytest.mark.skipif(bool(why_no_guests()), reason=why_no_guests())
+long = pytest.mark.skipif(not os.environ.get("HOLDFAST_TEST_LONG"), reason="long: make test-types")
+numbers = itertools.count(1)
+
+
+class Vm(Guest):
+    """A guest in a group of its own, on n1."""
+
+    def __init__(self, nodes, *properties, changes=None):
+        super().__init__(nodes, f"vm{next(numbers)}", changes)
+        self.group = f"g{self.name}"
+        self.n1 = nodes[0]
+        self.n1.holdfast("group", "create", self.group)
+        self.move(self.n1)
+        self.n1.holdfast("resource", "create", f"{self.group}/{self.name}", "--type", "vm",
+                         *self.properties, "RestartAction=0")
+        if properties:
+            self.set(*properties)
+
+    def set(self, *properties):
+        self.n1.holdfast("resource", "set", self.name, *properties)
+
+    def call(self, verb, *words, instruction=None):
+        words += ("--set", f"vm={instruction}") if instruction else ()
+        return self.n1.machine.try_run("holdfast", "group", verb, self.group, *words)
+
+    def must(self, verb, *words, instruction=None):
+        done = self.call(verb, *words, "--wait", instruction=instruction)
+        assert done.returncode == 0, done.stdout + done.stderr
+
+    def refuses(self, verb, *words, instruction=None):
+        """Gives what the group says then."""
+        assert self.call(verb, *words, "--wait", instruction=instruction).returncode != 0
+        return self.said()
+
+    def online(self):
+        self.must("online")
+        self.wait_until_it_counts()
+
+    def offline(self, instruction=None):
+        self.must("offline", instruction=instruction)
+        assert self.places() == []
+
+    def move(self, to, instruction=None):
+        self.must("move", "--to", to.name, instruction=instruction)
+
+    def wait(self, state):
+        self.n1.wait("resource", self.name, state)
+        return self.said()
+
+    def said(self):
+        return self.n1.holdfast("group", "show", self.group)
+
+    def places(self):
+        return [host.name for host in self.hosts if self.pids(host)]
+
+    def virsh(self, words, host=None):
+        return (host or self.n1).sh(f"virsh -q -c qemu:///system {words}")
+
+    def drivers(self):
+        return self.n1.pids(f"drivers/vm serve {self.name}$")
+
+    def crash_driver(self):
+        before = self.drivers()
+        self.n1.sh(f"kill -KILL {before[0]}")
+        wait_for(lambda: self.drivers() not in ([], before), "there is another driver")
+
+    def file(self, pattern):
+        (found,) = self.n1.path(self.state_path).glob(pattern)
+        return found
+
+
+@contextlib.contextmanager
+def libvirt_waits(host, step):
+    """libvirtd stands still at that step of its hook. Gives a function that waits for that."""
+    host.write(f"{LIBVIRT}/hook", f"""[ "$2" = {step} ] || exit 0
+        touch /tmp/waits; while [ -e {LIBVIRT}/hook ]; do sleep 0.05; done; rm /tmp/waits""")
+    try:
+        yield lambda: wait_for(host.path("/tmp/waits").exists, f"libvirtd is at {step}", 60)
+    finally:
+        host.path(f"{LIBVIRT}/hook").unlink()
+
+
+@contextlib.contextmanager
+def libvirt_hangs(host):
+    signal_libvirt(host, "STOP")
+    try:
+        yield
+    finally:
+        signal_libvirt(host, "CONT")
+
+
+@pytest.fixture(scope="module")
+def nodes():
+    with cluster(2) as hosts:
+        give_libvirt(hosts)
+        yield hosts
+
+
+@pytest.fixture
+def new_vm(nodes):
+    made = []
+
+    def make(*properties, changes=None):
+        made.append(Vm(nodes, *properties, changes=changes))
+        return made[-1]
+    yield make
+    for vm in made:
+        vm.call("offline", instruction="turn-off")
+
+
+@pytest.fixture
+def vm(new_vm):
+    return new_vm()
+
+
+# ------------------------------------------------------------------ going offline
+
+def test_the_example_of_its_page_runs(nodes):
+    guest = Guest(nodes, "mail")
+    nodes[0].sh(f"cp {guest.xml} /shared/mail.xml")
+    example = re.search(r"\n\n((    .*\n)+)", (TOP / "docs/types/vm.md").read_text())[1]
+    for command in example.splitlines():
+        nodes[0].sh(command)
+        if " online " in command:
+            guest.wait_until_it_counts()
+    assert guest.boots() == 1 and guest.console()[-1] == "goodbye"
+
+
+def test_a_saved_guest_goes_on_elsewhere_but_never_from_an_old_state(nodes, vm):
+    vm.online()
+    vm.offline("save")
+    saved = vm.file("*.saved")
+    old = saved.read_bytes()
+    vm.move(nodes[1])
+    vm.online()
+    assert vm.places() == ["n2"] and vm.boots() == 1 and vm.states() == []
+    vm.offline("turn-off")
+    saved.write_bytes(old)  # As a former owner would that was frozen just before its rename.
+    vm.file("*.ran").with_suffix(".saving").write_bytes(old)  # Whole, but never committed.
+    vm.online()
+    assert vm.boots() == 2 and vm.states() == []
+
+
+def test_a_guest_that_cannot_be_stopped_as_asked_runs_on(nodes, new_vm):
+    vm = new_vm("StopTimeout=300")
+    vm.n1.sh(f"mount -t tmpfs -o size=64k tmpfs {vm.state_path}")
+    vm.n1.sh("nsenter -m -t $(systemctl show -P MainPID guests) "
+             f"mount -n -t tmpfs -o size=64k tmpfs {vm.state_path}")
+    vm.online()
+    assert "KiB free; the guest runs on: make room" in vm.refuses("offline")
+    vm.wait_until_it_counts()
+    assert "instruction for a move" in vm.refuses("offline", instruction="live-migrate")
+    vm.set("MigrationUri=qemu+unix:///system?socket=/tmp/nobody")
+    said = vm.refuses("move", "--to=n2", instruction="live-migrate")
+    assert "cannot migrate the guest to n2" in said
+    vm.press(vm.n1, "i")
+    wait_for(lambda: "ignoring" in vm.console(), "it ignores the power button")
+    assert "has not shut down within 300 ms" in vm.refuses("offline", instruction="shut-down")
+    assert vm.states() == []
+    vm.set("StatePath=")
+    assert "without StatePath" in vm.refuses("offline", instruction="save")
+    vm.wait_until_it_counts()
+    assert vm.boots() == 1 and vm.places() == ["n1"]
+    vm.offline()  # By force.
+
+
+def test_a_state_outlives_a_driver_a_missing_folder_and_a_restore_that_fails(vm):
+    vm.online()
+    with libvirt_waits(vm.n1, "stopped") as arrives:
+        vm.call("offline")
+        arrives()
+        vm.crash_driver()
+    vm.wait("Offline")
+    vm.n1.sh(f"mv {vm.state_path} {vm.state_path}.away")
+    assert "cannot read StatePath" in vm.refuses("online")
+    vm.offline()
+    vm.n1.sh(f"mv {vm.state_path}.away {vm.state_path}")
+    whole = vm.file("*.saved").read_bytes()
+    vm.file("*.saved").write_bytes(whole[:len(whole) // 2])
+    assert "its state is kept" in vm.refuses("online")
+    vm.offline()
+    vm.file("*.saved").write_bytes(whole)
+    vm.online()
+    assert vm.boots() == 1
+
+
+def test_it_migrates_live_even_if_its_driver_crashes_meanwhile(nodes, vm):
+    vm.online()
+    with libvirt_waits(nodes[1], "prepare") as arrives:
+        vm.call("move", "--to=n2", instruction="live-migrate")
+        arrives()
+        vm.crash_driver()
+    wait_for(lambda: vm.n1.ask("group", "show", vm.group)["owner"] == "n2", "it has moved", 60)
+    vm.wait("Online")
+    vm.wait_until_it_counts()
+    assert vm.places() == ["n2"] and vm.boots() == 1 and vm.states() == []
+    vm.set("LiveMigration=1")
+    vm.move(nodes[0])
+    vm.wait_until_it_counts()
+    assert vm.places() == ["n1"] and vm.boots() == 1
+    assert "migrated live" in vm.n1.holdfast("events")
+
+
+# ------------------------------------------------------------------ what is found
+
+def test_a_running_guest_is_taken_over_and_outlives_driver_and_libvirtd(vm):
+    vm.virsh(f"'define {vm.xml}; autostart {vm.name}; start {vm.name}'")
+    vm.set(f"Domain={vm.uuid}", "LooksAlivePollInterval=100")
+    pids = vm.pids(vm.n1)
+    vm.online()
+    assert vm.name not in vm.virsh("list --autostart")
+    with libvirt_hangs(vm.n1):
+        vm.crash_driver()
+        vm.wait_until_it_counts()
+    signal_libvirt(vm.n1, "KILL")
+    wait_for(lambda: not vm.n1.succeeds("systemctl is-active guests"), "libvirtd has ended")
+    start_libvirt(vm.n1)
+    assert vm.pids(vm.n1) == pids and vm.n1.ask("resource", "show", vm.name)["state"] == "Online"
+    vm.offline("shut-down")
+    assert vm.boots() == 1 and vm.console()[-1] == "goodbye"
+
+
+def test_a_paused_copy_without_the_ticket_is_not_resumed(vm):
+    vm.virsh(f"create {vm.xml}")
+    vm.wait_until_it_counts()
+    vm.virsh(f"suspend {vm.name}")
+    vm.n1.write(f"{vm.state_path}/{vm.name}.1.moved-7", "")  # Of another copy.
+    vm.online()
+    assert vm.boots() == 2
+
+
+@long
+def test_libvirts_own_saved_state_is_not_resumed(vm):
+    vm.virsh(f"'define {vm.xml}; start {vm.name}'")
+    vm.wait_until_it_counts()
+    vm.virsh(f"managedsave {vm.name}")
+    vm.set(f"Domain={vm.name}")
+    vm.online()
+    assert vm.boots() == 2
+
+
+@pytest.mark.parametrize("wrong, said", [
+    ("Domain=nonesuch", "has no domain nonesuch"), ("Domain=/etc/hostname", "line 1"),
+    ("Domain=/nonesuch.xml", "cannot read /nonesuch.xml"), ("StatePath=here", "absolute path"),
+    ("Uri=test:///default", "only its own guests")])
+def test_a_wrong_property_is_named(new_vm, wrong, said):
+    assert said in new_vm(wrong).refuses("online")
+
+
+# ------------------------------------------------------------------ never on two nodes
+
+def test_a_guest_that_is_not_held_does_not_run_and_is_not_forgotten(vm):
+    with libvirt_waits(vm.n1, "started") as arrives:
+        vm.call("online")
+        arrives()
+        vm.n1.sh(f"kill -STOP {vm.drivers()[0]}")
+    wait_for(lambda: "starting" not in vm.virsh(f"domstate --reason {vm.name}"), "it is started")
+    assert vm.virsh(f"domstate {vm.name}") == "paused"
+    vm.n1.holdfast("resource", "fail", vm.name)
+    vm.wait("Failed")
+    assert vm.places() == [] and vm.console() == []
+
+
+def test_a_start_that_libvirtd_finishes_after_the_driver_is_killed_is_undone(vm):
+    with libvirt_waits(vm.n1, "prepare") as arrives:
+        vm.call("online")
+        arrives()
+        vm.n1.holdfast("resource", "fail", vm.name)
+        wait_for(lambda: not vm.drivers(), "its driver is killed")
+    vm.wait("Failed")
+    assert vm.name not in vm.virsh("list") and vm.places() == [] and vm.console() == []
+
+
+def test_the_guest_is_killed_without_libvirtd(vm):
+    vm.online()
+    with libvirt_hangs(vm.n1):
+        vm.n1.holdfast("resource", "fail", vm.name)
+        vm.wait("Failed")
+        assert vm.places() == []
+
+
+@long
+def test_a_node_that_is_cut_off_ends_its_guest_before_another_starts_it():
+    with cluster(3, lease_ms=5000) as hosts:
+        give_libvirt(hosts)
+        vm = Vm(hosts)
+        vm.online()
+        with libvirt_hangs(hosts[0]):
+            hosts[0].cut()
+            wait_for(lambda: vm.pids(hosts[1]) or vm.pids(hosts[2]), "it starts elsewhere", 60)
+            assert not vm.pids(hosts[0])
+        vm.wait_until_it_counts()
+        assert vm.boots() == 2
+
+
+@long
+def test_a_save_while_libvirtd_hangs_leaves_the_guest_running(vm):
+    vm.online()
+    with libvirt_hangs(vm.n1):
+        assert "it runs on" in vm.refuses("offline")
+    vm.wait_until_it_counts()
+    vm.offline()
+    vm.online()
+    assert vm.boots() == 1
+
+
+# ------------------------------------------------------------------ how it ends by itself
+
+@pytest.mark.parametrize("how, state, said", [
+    ("o", "Offline", "has shut itself down"),
+    ("p", "Failed", "has panicked"),
+    ("kill -KILL", "Failed", "was killed"),
+    pytest.param("kill -ABRT", "Failed", "has crashed", marks=long),
+    pytest.param("kill -TERM", "Failed", "signal from the host", marks=long),
+    pytest.param("destroy", "Failed", "destroyed through libvirt", marks=long)])
+def test_its_endings_are_told_apart(vm, how, state, said):
+    vm.online()
+    if how == "destroy":
+        vm.virsh(f"destroy {vm.name}")
+    elif how.startswith("kill"):
+        vm.n1.sh(f"{how} {vm.pids(vm.n1)[0]}")
+    else:
+        vm.press(vm.n1, how)
+    assert said in vm.wait(state)
+
+
+@long
+@pytest.mark.parametrize("letter, said", [("o", "ShutdownAction is fail"), ("p", "has panicked")])
+def test_a_shutdown_can_be_a_failure_and_so_is_a_panic_that_libvirt_keeps(new_vm, letter, said):
+    vm = new_vm("ShutdownAction=fail", changes={"<on_crash>destroy": "<on_crash>preserve"})
+    vm.online()
+    vm.press(vm.n1, letter)
+    assert said in vm.wait("Failed") and vm.places() == []
+
+
+class Agent(socketserver.StreamRequestHandler):
+    """Answers as a guest agent does, or not at all."""
+
+    def handle(self):
+        for line in self.rfile:
+            asked = json.loads(line.lstrip(b"\xff"))
+            answer = {"return": asked.get("arguments", {}).get("id", {})}
+            if self.server.answers:
+                self.wfile.write(json.dumps(answer).encode() + b"\n")
+                self.server.pings += asked["execute"] == "guest-ping"
+
+
+# libvirt talks to an agent only once the guest has opened its port. A console is always open.
+CHANNEL = f"""<channel type='unix'><source mode='connect' path='{SHARED}/agent'/>
+    <target type='virtio' name='org.qemu.guest_agent.0'/><alias name='ua-agent'/></channel>
+  </devices>
+  <override xmlns='http://libvirt.org/schemas/domain/qemu/1.0'><device alias='ua-agent'><frontend>
+    <property name='driver' type='string' value='virtconsole'/></frontend></device></override>"""
+
+
+@long
+def test_a_silent_guest_agent_is_an_embedded_failure(new_vm):
+    vm = new_vm("CheckHeartbeat=1", "HeartbeatTimeout=1000", changes={"</devices>": CHANNEL})
+
+    def is_failed():
+        return "embedded-failure" in json.dumps(vm.n1.ask("resource", "show", vm.name))
+    with socketserver.ThreadingUnixStreamServer(str(vm.n1.path(f"{SHARED}/agent")), Agent) as agent:
+        agent.answers, agent.pings, agent.daemon_threads = True, 0, True
+        threading.Thread(target=agent.serve_forever, daemon=True).start()
+        vm.online()
+        wait_for(lambda: agent.pings > 3, "the agent is asked")
+        assert not is_failed()
+        agent.answers = False
+        wait_for(is_failed, "the silence is told")
+        agent.answers = True
+        wait_for(lambda: not is_failed(), "the guest is well again")
+        agent.shutdown()
