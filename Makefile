@@ -248,9 +248,10 @@ docker-test:
 
 # --------------------------------------------------------------- using it
 .PHONY: run install
+# What the guest needs is installed during the build. If it cannot be, the demo says so.
 run:
 	@scripts/deps
-	@$(MAKE) --no-print-directory -j$$(nproc) build
+	@scripts/deps --demo & $(MAKE) --no-print-directory -j$$(nproc) build; built=$$?; wait; exit $$built
 	@scripts/demo
 
 # Where `make install` puts things; DESTDIR goes before all of it.
@@ -329,7 +330,7 @@ deb:
 
 help:
 	@echo "make            build (installing what is missing first)"
-	@echo "make run        show the main job on a fresh three-node cluster"
+	@echo "make run        save a guest on one of three fresh nodes, resume it on another"
 	@echo "make test       all tests that need no container engine"
 	@echo "make test-kernel  out-of-memory killer, watchdogs, frozen disks, on Debian's kernel, emulated"
 	@echo "make lint       the linters, on what has changed; a part of make test"

@@ -1,13 +1,45 @@
-/* Takes a group offline and waits for it: offline_demo [GROUP]
+/* Takes a group offline and waits for it: offline_demo [GROUP [ACTION]]
+ *
+ * ACTION tells the group's virtual machines how: turn-off, save or shut-down.
  *
  * Written as a program for Windows is; nothing in it is for Linux. Exit status
  * 0: the group is offline; 1: it is not. */
 #include <windows.h>
 
 #include <ClusAPI.h>
+#include <resapi.h>
 #include <stdio.h>
 
 #define POLL_MS 100
+
+/* A property list with one DWORD, which is named after the resource type. */
+typedef struct _VM_INSTRUCTION {
+    DWORD nPropertyCount;
+    CLUSPROP_PROPERTY_NAME_DECLARE(Name, sizeof(CLUS_RESTYPE_NAME_VM) / sizeof(WCHAR));
+    CLUSPROP_DWORD Action;
+    CLUSPROP_SYNTAX EndMark;
+} VM_INSTRUCTION;
+
+static BOOL BuildInstruction(__in LPCWSTR lpszAction, __out VM_INSTRUCTION *pList)
+{
+    ZeroMemory(pList, sizeof(*pList));
+    pList->nPropertyCount = 1;
+    pList->Name.Syntax.dw = CLUSPROP_SYNTAX_NAME;
+    pList->Name.cbLength = sizeof(CLUS_RESTYPE_NAME_VM);
+    CopyMemory(pList->Name.sz, CLUS_RESTYPE_NAME_VM, sizeof(CLUS_RESTYPE_NAME_VM));
+    pList->Action.Syntax.dw = CLUSPROP_SYNTAX_LIST_VALUE_DWORD;
+    pList->Action.cbLength = sizeof(DWORD);
+    pList->EndMark.dw = CLUSPROP_SYNTAX_ENDMARK;
+    if (wcscmp(lpszAction, L"turn-off") == 0)
+        pList->Action.dw = VmResdllContextTurnOff;
+    else if (wcscmp(lpszAction, L"save") == 0)
+        pList->Action.dw = VmResdllContextSave;
+    else if (wcscmp(lpszAction, L"shut-down") == 0)
+        pList->Action.dw = VmResdllContextShutdown;
+    else
+        return FALSE;
+    return TRUE;
+}
 
 /* ERROR_SUCCESS once the group is offline. Any state but that and Pending means
  * that it is not going to be: that is told at once. A state that cannot be read
@@ -31,7 +63,7 @@ static DWORD WaitUntilOffline(__in HGROUP hGroup)
     }
 }
 
-static DWORD TakeOffline(__in LPCWSTR lpszGroup)
+static DWORD TakeOffline(__in LPCWSTR lpszGroup, __in_opt VM_INSTRUCTION *pList)
 {
     DWORD status = ERROR_SUCCESS;
     HGROUP hGroup = NULL;
@@ -47,8 +79,8 @@ static DWORD TakeOffline(__in LPCWSTR lpszGroup)
         status = GetLastError();
         wprintf(L"No group %ls: error %u.\n", lpszGroup, status);
     } else {
-        status =
-            OfflineClusterGroupEx(hGroup, CLUSAPI_GROUP_OFFLINE_IGNORE_RESOURCE_STATUS, NULL, 0);
+        status = OfflineClusterGroupEx(hGroup, CLUSAPI_GROUP_OFFLINE_IGNORE_RESOURCE_STATUS,
+                                       (PBYTE)pList, pList != NULL ? (DWORD)sizeof(*pList) : 0);
         if (status == ERROR_IO_PENDING)
             status = WaitUntilOffline(hGroup);
         if (status == ERROR_SUCCESS)
@@ -63,5 +95,12 @@ static DWORD TakeOffline(__in LPCWSTR lpszGroup)
 
 int __cdecl wmain(int argc, __in_ecount(argc) wchar_t **argv)
 {
-    return TakeOffline(argc > 1 ? argv[1] : L"DemoGroup") == ERROR_SUCCESS ? 0 : 1;
+    LPCWSTR lpszGroup = argc > 1 ? argv[1] : L"DemoGroup";
+    VM_INSTRUCTION list;
+
+    if (argc > 2 && !BuildInstruction(argv[2], &list)) {
+        wprintf(L"The action is turn-off, save or shut-down, not %ls.\n", argv[2]);
+        return 1;
+    }
+    return TakeOffline(lpszGroup, argc > 2 ? &list : NULL) == ERROR_SUCCESS ? 0 : 1;
 }
