@@ -12,9 +12,8 @@
  * node. */
 static bool is_passed_on(const char *entry)
 {
-    static const char *const names[] = {
-        "PATH=", "HOME=",     "USER=", "LOGNAME=", "SHELL=",
-        "LANG=", "LANGUAGE=", "LC_",   "TZ=",      "OCF_ROOT="};
+    static const char *const names[] = {"PATH=", "HOME=",     "USER=", "LOGNAME=", "SHELL=",
+                                        "LANG=", "LANGUAGE=", "LC_",   "TZ=",      "OCF_ROOT="};
 
     for (size_t i = 0; i < sizeof names / sizeof names[0]; i++)
         if (strncmp(entry, names[i], strlen(names[i])) == 0)

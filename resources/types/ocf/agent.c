@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "base/text.h"
+#include "resources/types/ocf/files.h"
 
 #define FAMILY "ocf:"
 
@@ -22,7 +23,7 @@ const char *agent_root(void)
 /* Return whether `part` may name a provider or an agent. It has no slash, and is not "..". */
 static bool is_part(const char *part)
 {
-    size_t len = strspn(part, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-.+");
+    size_t len = strspn(part, PLAIN_CHARACTERS);
 
     return len > 0 && len <= PART_BYTES_MAX && part[len] == '\0' && part[0] != '.';
 }

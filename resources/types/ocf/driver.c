@@ -1,7 +1,372 @@
-/* The driver of OCF agents. */
+/* The driver of OCF agents: turns the monitor's calls into actions of the agent.
+ *
+ * Only the agent can undo what it has done to the machine. Invariant: a HOLD_UNDO stands from
+ * before the first start or promote, or from the taking over, until the agent has said that nothing
+ * is left (is_gone()), at a time when no process of an earlier start can still be at work.
+ *
+ * Validation, the probe and the stop of something that was found failed come before the hold. So a
+ * resource that was never started cannot keep its group on the node. If such a resource may be
+ * running all the same, it is refused for all nodes, so that no failover doubles it. */
+#include <errno.h>
+#include <poll.h>
+
+#include "base/clock.h"
+#include "base/error.h"
+#include "resources/types/ocf/actions.h"
 #include "resources/types/ocf/commands.h"
+#include "resources/types/ocf/tools.h"
+
+enum {
+    LEVEL_HOST = 10, /* With this OCF_CHECK_LEVEL, validate-all also checks the machine. */
+    /* Pause before the clean-up repeats a stop that has failed; doubled each time. */
+    AGAIN_MS = 100,
+    AGAIN_MS_MAX = 1000,
+};
+
+/* A process is the driver of one resource, so these are the state of the process. */
+static struct instance resource; /* `resource.d` is NULL until load() has succeeded. */
+static bool has_started;         /* No action that starts something was cut short. */
+static bool is_degraded;
+
+/* ---------------------------------------------------------------- the agent */
+
+static enum driver_outcome load(struct driver *d, bool for_start)
+{
+    const char *wrong = NULL;
+    enum agent_search search;
+
+    if (resource.d != NULL)
+        return DRIVER_DONE;
+    search = agent_find(d->type_name, &d->arena, &resource.agent, &wrong);
+    if (search != AGENT_FOUND)
+        return driver_say(search == AGENT_MISSING ? DRIVER_NOT_HERE : DRIVER_NOWHERE,
+                          ERROR_CLUSTER_RESOURCE_TYPE_NOT_FOUND, "%s", wrong);
+    driver_progress(METADATA_LIMIT_MS, "the agent's meta-data");
+    wrong = metadata_load(&resource.agent, !for_start, &d->arena, &resource.metadata);
+    if (wrong != NULL && for_start)
+        return driver_say(DRIVER_NOT_HERE, ERROR_INVALID_DATA, "%s", wrong);
+    if (wrong != NULL) /* A running resource must be checked and stopped all the same. */
+        resource.metadata = (struct metadata){.description = ""};
+    resource.tools = tools_install(&d->arena);
+    if (resource.tools == NULL && for_start)
+        return driver_fail(error_from_errno(errno),
+                           "cannot make the substitutes for Pacemaker's tools: %s",
+                           strerror(errno));
+    resource.type = metadata_describe(&resource.metadata, &resource.agent, &d->arena);
+    resource.role = (enum role)driver_number(d, "Role");
+    resource.d = d;
+    return DRIVER_DONE;
+}
+
+static uint32_t setting(const char *name)
+{
+    return type_get_dword(&resource.type, resource.d->newest, name);
+}
+
+static struct ending run(enum action action, uint32_t limit_ms)
+{
+    return action_run(&resource, (struct request){.action = action, .limit_ms = limit_ms});
+}
+
+static struct ending probe(void)
+{
+    return run(ACTION_MONITOR, setting("MonitorTimeout"));
+}
+
+static enum driver_outcome say(enum driver_outcome outcome, struct ending e)
+{
+    return driver_say(outcome, e.code, "%s", e.text);
+}
+
+static bool runs_promoted(struct ending e)
+{
+    return e.status == OCF_RUNNING_PROMOTED || e.status == OCF_DEGRADED_PROMOTED;
+}
+
+static bool runs(struct ending e)
+{
+    return e.status == OCF_SUCCESS || e.status == OCF_DEGRADED || runs_promoted(e);
+}
+
+static bool is_promoted(struct ending e)
+{
+    return runs_promoted(e) || e.status == OCF_FAILED_PROMOTED;
+}
+
+/* Return whether the agent has turned down its parameters or this machine. */
+static bool is_refusal(struct ending e)
+{
+    return e.outcome != DRIVER_FAILED;
+}
+
+/* ----------------------------------------------------------------- stopping */
+
+struct stop {
+    struct ending stop, probe;
+};
+
+/* Demote and stop within one StopTimeout, which is the default TerminateBudget; then probe. The
+ * stop follows a demote that has failed, too. */
+static struct stop stop(bool promoted)
+{
+    uint32_t limit_ms = setting("StopTimeout");
+    struct stop s;
+
+    if (promoted) {
+        uint64_t begin_ms = clock_boot_ms(), taken_ms;
+
+        run(ACTION_DEMOTE, limit_ms / 2);
+        taken_ms = clock_boot_ms() - begin_ms;
+        limit_ms -= taken_ms < limit_ms / 2 ? (uint32_t)taken_ms : limit_ms / 2;
+    }
+    s.stop = run(ACTION_STOP, limit_ms);
+    s.probe = probe();
+    return s;
+}
+
+/* A stop that has succeeded is believed, unless the probe contradicts it. */
+static bool is_gone(struct stop s)
+{
+    return s.probe.status == OCF_NOT_RUNNING ||
+           (s.stop.status == OCF_SUCCESS && !runs(s.probe) && !is_promoted(s.probe));
+}
+
+static const char *why_not_gone(struct stop s)
+{
+    if (s.stop.status != OCF_SUCCESS)
+        return s.stop.text;
+    return arena_printf(&resource.d->call, "it still runs after a stop that succeeded: %s",
+                        s.probe.text);
+}
+
+static enum driver_outcome ocf_offline(struct driver *d)
+{
+    struct stop s;
+
+    if (!holds_find(d->holds, HOLD_UNDO, NULL))
+        return DRIVER_DONE; /* Nothing was started. */
+    if (load(d, false) != DRIVER_DONE)
+        return DRIVER_FAILED;
+    s = stop(resource.role == ROLE_PROMOTED);
+    /* A stop that was killed at its limit may have left more than the probe sees. */
+    if (!is_gone(s) || s.stop.status < 0)
+        return driver_fail(s.stop.code, "%s", why_not_gone(s));
+    /* A former driver may have died in a start whose `mount` or `ip` still runs. Then the hold
+     * stays for the clean-up, which comes after the guardian has killed all such processes. */
+    if (has_started)
+        holds_drop(d->holds, HOLD_UNDO);
+    return DRIVER_DONE;
+}
+
+/* At the end of the lease all resources of a group stop at once, so a stop may fail only because
+ * another resource still uses this one. Repeat it soon: the group's budget is running. */
+static void ocf_clean_up(struct driver *d)
+{
+    uint64_t end_ms = clock_boot_ms();
+    bool promoted;
+
+    if (!holds_find(d->holds, HOLD_UNDO, NULL))
+        return;
+    if (load(d, false) != DRIVER_DONE) {
+        driver_log("cannot stop it: install the agent %s again", d->type_name);
+        return;
+    }
+    end_ms += setting("StopTimeout");
+    promoted = resource.role == ROLE_PROMOTED;
+    for (int pause_ms = AGAIN_MS;; pause_ms *= 2) {
+        struct stop s = stop(promoted);
+
+        if (is_gone(s)) {
+            holds_drop(d->holds, HOLD_UNDO);
+            return;
+        }
+        promoted = is_promoted(s.probe) || (promoted && !runs(s.probe));
+        arena_release(&d->call);
+        if (pause_ms > AGAIN_MS_MAX)
+            pause_ms = AGAIN_MS_MAX;
+        if (clock_boot_ms() + (uint64_t)pause_ms >= end_ms)
+            return;
+        poll(NULL, 0, pause_ms);
+    }
+}
+
+/* ----------------------------------------------------------------- checking */
+
+static enum driver_outcome ocf_check(struct driver *d, bool thorough)
+{
+    struct ending e;
+
+    if (load(d, false) != DRIVER_DONE)
+        return DRIVER_FAILED;
+    e = action_run(&resource, (struct request){.action = ACTION_MONITOR,
+                                               .limit_ms = setting("MonitorTimeout"),
+                                               .recurring = true,
+                                               .level = thorough ? setting("CheckLevel") : 0});
+    if (!runs(e))
+        return say(DRIVER_FAILED, e);
+    if (runs_promoted(e) != (resource.role == ROLE_PROMOTED))
+        return driver_fail(e.code, "it should %sbe promoted (Role), but %s",
+                           runs_promoted(e) ? "not " : "", e.text);
+    if (is_degraded != (e.status >= OCF_DEGRADED)) {
+        is_degraded = !is_degraded;
+        driver_log("%s", e.text);
+    }
+    return is_degraded ? say(DRIVER_DONE, e) : DRIVER_DONE;
+}
+
+static enum driver_outcome ocf_find(struct driver *d)
+{
+    (void)d; /* Only the agent knows anything, and the next check asks it. */
+    has_started = true;
+    return DRIVER_DONE;
+}
+
+/* ----------------------------------------------------------------- starting */
+
+static enum driver_outcome check_properties(struct driver *d)
+{
+    const struct metadata *m = &resource.metadata;
+    char text[256];
+    /* Another node may have another version of the agent, with more parameters. */
+    uint32_t code = type_check_properties(&resource.type, d->properties, text, sizeof text);
+
+    if (code != 0)
+        return driver_say(DRIVER_NOT_HERE, code, "%s", text);
+    code = type_check_required(&resource.type, d->properties, text, sizeof text);
+    if (code != 0)
+        return driver_say(DRIVER_NOWHERE, code, "%s", text);
+    if (resource.role == ROLE_NONE)
+        return DRIVER_DONE;
+    if (!m->has[ACTION_PROMOTE] || !m->has[ACTION_DEMOTE])
+        return driver_say(DRIVER_NOWHERE, ERROR_NOT_SUPPORTED,
+                          "%s cannot promote and demote: set Role=none", resource.type.name);
+    if (m->has[ACTION_NOTIFY] && setting("WithoutNotify") == 0)
+        return driver_say(DRIVER_NOWHERE, ERROR_NOT_SUPPORTED,
+                          "%s keeps its copies in step through notifications, and Holdfast has "
+                          "neither clones nor notifications: set Role=none, or WithoutNotify=on "
+                          "if the service itself refuses to promote an outdated copy",
+                          resource.type.name);
+    return DRIVER_DONE;
+}
+
+/* Validate, if the agent can. Pacemaker does not, so some agents turn down in validate-all what
+ * they would run well. */
+static bool is_valid(struct ending *ret)
+{
+    if (!resource.metadata.has[ACTION_VALIDATE] || setting("Validate") == 0)
+        return true;
+    *ret = action_run(&resource,
+                      (struct request){.action = ACTION_VALIDATE,
+                                       .limit_ms = setting("MonitorTimeout"),
+                                       .level = resource.metadata.follows_1_1 ? LEVEL_HOST : 0});
+    ret->text = arena_printf(&resource.d->call, "%s; Validate=off skips this step", ret->text);
+    return ret->status == OCF_SUCCESS || ret->status == OCF_ERR_UNIMPLEMENTED;
+}
+
+/* Validate and probe, and stop what is found failed. `*ret_found` then runs, or is not running. */
+static enum driver_outcome look(struct ending *ret_found)
+{
+    struct ending validation;
+    bool valid = is_valid(&validation);
+    struct ending found = probe();
+
+    if (!valid && (runs(found) || is_promoted(found)))
+        return driver_say(DRIVER_NOWHERE, validation.code,
+                          "it runs here already, and is left alone, since %s", validation.text);
+    if (!valid)
+        return say(validation.outcome, validation);
+    if (is_refusal(found))
+        return say(found.outcome, found);
+    if (!runs(found) && found.status != OCF_NOT_RUNNING) {
+        struct stop s = stop(is_promoted(found));
+
+        if (!is_gone(s))
+            return driver_say(DRIVER_NOWHERE, s.stop.code,
+                              "it was found failed here, and may still run: stop it by hand; %s",
+                              why_not_gone(s));
+        found = s.probe;
+    }
+    *ret_found = found;
+    return DRIVER_DONE;
+}
+
+static bool hold(struct driver *d)
+{
+    /* The clean-up may begin a last stop and probe just before its StopTimeout is over. */
+    uint64_t limit_ms =
+        2 * (uint64_t)setting("StopTimeout") + setting("MonitorTimeout") + DRIVER_PATIENCE_MS;
+    struct hold undo = {.kind = HOLD_UNDO};
+
+    undo.undo.limit_ms = limit_ms < UINT32_MAX ? (uint32_t)limit_ms : UINT32_MAX;
+    return holds_take(d->holds, &undo);
+}
+
+/* Report a start that has failed. An agent that turns down start, stop and monitor alike has begun
+ * nothing, and would never say that nothing is left. */
+static enum driver_outcome fail_start(struct driver *d, struct ending start)
+{
+    if (is_refusal(start)) {
+        struct stop s = stop(false);
+
+        if (is_refusal(s.stop) && is_refusal(s.probe))
+            holds_drop(d->holds, HOLD_UNDO);
+    }
+    return say(start.outcome, start);
+}
+
+/* Bring the resource from the state `found` to its role, and check it. */
+static enum driver_outcome bring_up(struct driver *d, struct ending found)
+{
+    struct ending e = {.status = OCF_SUCCESS};
+
+    if (!runs(found)) {
+        e = run(ACTION_START, setting("StartTimeout"));
+        if (e.status != OCF_SUCCESS && e.status != OCF_DEGRADED)
+            return fail_start(d, e);
+    }
+    if (resource.role == ROLE_PROMOTED && !runs_promoted(found))
+        e = run(ACTION_PROMOTE, setting("StartTimeout"));
+    else if (resource.role != ROLE_PROMOTED && runs_promoted(found))
+        e = run(ACTION_DEMOTE, setting("StopTimeout"));
+    if (e.status != OCF_SUCCESS && e.status != OCF_DEGRADED)
+        return say(e.outcome, e);
+    return ocf_check(d, false);
+}
+
+static enum driver_outcome ocf_online(struct driver *d)
+{
+    enum driver_outcome outcome;
+    struct ending found = {0};
+
+    /* Processes of the former start may be at work: only the guardian can put an end to them. */
+    if (holds_find(d->holds, HOLD_UNDO, NULL))
+        return driver_fail(ERROR_PROCESS_ABORTED, "its driver ended while the agent started it");
+    outcome = load(d, true);
+    if (outcome == DRIVER_DONE)
+        outcome = check_properties(d);
+    if (outcome == DRIVER_DONE)
+        outcome = look(&found);
+    if (outcome != DRIVER_DONE)
+        return outcome;
+    if (!hold(d))
+        return driver_fail(error_from_errno(errno), "cannot note its hold: %s", strerror(errno));
+    outcome = bring_up(d, found);
+    has_started = outcome == DRIVER_DONE;
+    if (has_started && runs(found))
+        return driver_say(DRIVER_DONE, 0, "taken over: the agent found it running");
+    return outcome;
+}
 
 int main(int argc, char **argv)
 {
-    return commands_run(argc, argv);
+    static const struct driver_ops ops = {
+        .online = ocf_online,
+        .find = ocf_find,
+        .offline = ocf_offline,
+        .check = ocf_check,
+        .clean_up = ocf_clean_up,
+        .command = commands_run,
+    };
+
+    return tools_has(argv[0]) ? tools_run(argc, argv) : driver_main(argc, argv, &ops);
 }

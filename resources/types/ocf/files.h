@@ -4,6 +4,9 @@
 
 #include "base/value.h"
 
+/* Characters that are harmless in the name of a file, and in a shell without quotes. */
+#define PLAIN_CHARACTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-.+"
+
 enum { FILE_BYTES_MAX = 1 << 20 };
 
 /* Get a folder in memory that only this user can write to, and that a reboot empties. It is made

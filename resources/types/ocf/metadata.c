@@ -25,9 +25,9 @@ struct reader {
 const char *action_name(enum action action)
 {
     static const char *const names[ACTION_COUNT] = {
-        [ACTION_START] = "start",           [ACTION_STOP] = "stop",
-        [ACTION_MONITOR] = "monitor",       [ACTION_VALIDATE] = "validate-all",
-        [ACTION_PROMOTE] = "promote",       [ACTION_DEMOTE] = "demote",
+        [ACTION_START] = "start",     [ACTION_STOP] = "stop",
+        [ACTION_MONITOR] = "monitor", [ACTION_VALIDATE] = "validate-all",
+        [ACTION_PROMOTE] = "promote", [ACTION_DEMOTE] = "demote",
         [ACTION_NOTIFY] = "notify",
     };
 
@@ -219,9 +219,9 @@ const char *metadata_parse(const char *xml, size_t len, struct arena *a, struct 
     XML_SetElementHandler(parser, on_start, on_end);
     XML_SetCharacterDataHandler(parser, on_text);
     if (XML_Parse(parser, xml, (int)len, XML_TRUE) != XML_STATUS_OK)
-        wrong = arena_printf(a, "is no XML: %s in line %lu",
-                             XML_ErrorString(XML_GetErrorCode(parser)),
-                             XML_GetCurrentLineNumber(parser));
+        wrong =
+            arena_printf(a, "is no XML: %s in line %lu", XML_ErrorString(XML_GetErrorCode(parser)),
+                         XML_GetCurrentLineNumber(parser));
     else if (!r.is_agent)
         wrong = "has no element resource-agent";
     else if (r.too_many)

@@ -1,4 +1,4 @@
-/* What an OCF agent says about itself: the XML of its action meta-data. */
+/* The metadata of an OCF agent: the XML that its action meta-data prints. */
 #ifndef HOLDFAST_RESOURCES_OCF_METADATA_H
 #define HOLDFAST_RESOURCES_OCF_METADATA_H
 

@@ -17,6 +17,7 @@ static const struct type_property properties[] = {
     NUMBER("MonitorTimeout", 20000, UINT32_MAX, "time for monitor, and for validate-all", MS,
            .min = 1),
     NUMBER("CheckLevel", 0, 100, "depth of monitor in the thorough check (OCF_CHECK_LEVEL)"),
+    SWITCH("Validate", 1, "run validate-all before each start"),
     NUMBER("Role", 0, ROLE_UNPROMOTED, "role to run a promotable agent in",
            .measure = {.words = roles}),
     SWITCH("WithoutNotify", 0, "allow a Role although the agent expects notifications"),

@@ -1,0 +1,230 @@
+#include "resources/types/ocf/actions.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "base/error.h"
+#include "resources/driver/program.h"
+#include "resources/types/describe.h"
+#include "resources/types/ocf/files.h"
+#include "resources/types/ocf/tools.h"
+
+#define REASON_PREFIX "ocf-exit-reason:"
+#define META "OCF_RESKEY_CRM_meta_"
+#define STATE_FOLDER "/run/resource-agents"
+
+enum { FIXED_VARIABLES_MAX = 40 };
+
+/* ----------------------------------------------------------------- environment */
+
+struct variables {
+    const char **all;
+    size_t count;
+};
+
+static void add(struct variables *v, const char *assignment)
+{
+    v->all[v->count++] = assignment;
+}
+
+/* Get the name by which the agent knows the resource. Agents put it into paths and commands without
+ * quotes, so other characters are replaced, and the id then keeps the name unique. */
+static const char *instance_name(struct driver *d)
+{
+    char *name = arena_printf(&d->call, "%s", d->resource);
+    bool changed = false;
+
+    for (char *c = name; *(c += strspn(c, PLAIN_CHARACTERS)) != '\0'; changed = true)
+        *c = '_';
+    return changed ? arena_printf(&d->call, "%.200s-%" PRIu64, name, d->id) : name;
+}
+
+/* Get the folder in which agents keep their state until the next reboot. On a machine without
+ * Pacemaker nobody else may have made it. */
+static const char *state_folder(struct arena *a)
+{
+    const char *own = geteuid() != 0 ? files_folder("ocf-state", a) : NULL;
+
+    if (own != NULL)
+        return own;
+    if (mkdir(STATE_FOLDER, 0755) == 0)
+        chmod(STATE_FOLDER, 0755); /* Agents run parts of their work as other users. */
+    return STATE_FOLDER;
+}
+
+static void add_standard(struct variables *v, const struct instance *in)
+{
+    struct arena *a = &in->d->call;
+    const char *tools = in->tools != NULL ? in->tools : "/nonexistent", *path = getenv("PATH");
+
+    add(v, arena_printf(a, "OCF_ROOT=%s", agent_root()));
+    add(v, "OCF_RA_VERSION_MAJOR=1");
+    add(v, "OCF_RA_VERSION_MINOR=1");
+    add(v, arena_printf(a, "OCF_RESOURCE_INSTANCE=%s", instance_name(in->d)));
+    add(v, arena_printf(a, "OCF_RESOURCE_PROVIDER=%s", in->agent.provider));
+    add(v, arena_printf(a, "OCF_RESOURCE_TYPE=%s", in->agent.name));
+    add(v, "OCF_EXIT_REASON_PREFIX=" REASON_PREFIX);
+    add(v, "OCF_RESKEY_crm_feature_set=3.16.2"); /* As Pacemaker 2.1.5 sets it. */
+    add(v, "HA_debug=0");
+    add(v, "HA_logfacility=none");
+    add(v, arena_printf(a, "HA_RSCTMP=%s", state_folder(a)));
+    add(v, arena_printf(a, "HA_SBIN_DIR=%s", tools));
+    add(v, arena_printf(a, "PATH=%s:%s:/usr/sbin:/sbin", tools, path != NULL ? path : "/usr/bin"));
+    /* Agents match the English output of programs, and most of them unset LC_ALL. */
+    add(v, "LC_ALL=C");
+    add(v, "LC_MESSAGES=C");
+}
+
+static void add_request(struct variables *v, const struct instance *in, const struct request *r)
+{
+    struct arena *a = &in->d->call;
+
+    add(v, arena_printf(a, META "name=%s", action_name(r->action)));
+    add(v, arena_printf(a, META "timeout=%" PRIu32, r->limit_ms));
+    add(v, arena_printf(a, META "interval=%" PRIu32, r->recurring ? in->type.looks_alive_ms : 0));
+    add(v, arena_printf(a, META "on_node=%s", in->d->node));
+    if (r->level != 0)
+        add(v, arena_printf(a, "OCF_CHECK_LEVEL=%" PRIu32, r->level));
+    if (r->recurring && in->role != ROLE_NONE)
+        add(v, in->role == ROLE_PROMOTED ? META "role=Promoted" : META "role=Unpromoted");
+}
+
+/* Present the resource as a promotable clone with one copy, in old and new words. */
+static void add_clone(struct variables *v)
+{
+    static const char *const clone[] = {
+        META "promotable=true",       META "clone=0",      META "clone_max=1",
+        META "clone_node_max=1",      META "master_max=1", META "master_node_max=1",
+        META "promoted_max=1",        META "notify=false", META "promoted_node_max=1",
+        META "globally_unique=false",
+    };
+
+    for (unsigned i = 0; i < COUNT(clone); i++)
+        add(v, clone[i]);
+}
+
+/* Add the parameters that are set, spelled as the agent does. The agent knows its own defaults. */
+static void add_parameters(struct variables *v, const struct instance *in)
+{
+    struct driver *d = in->d;
+
+    for (uint32_t i = 0; i < d->properties->len; i++) {
+        const struct value_pair *pair = &d->properties->pairs[i];
+        const struct type_property *known = type_find_property(&in->type, pair->key.str);
+        const char *name = known != NULL ? known->name : pair->key.str;
+
+        if (type_find_property(d->type, name) != NULL)
+            continue;
+        if (pair->value.type == VALUE_UINT)
+            add(v, arena_printf(&d->call, "OCF_RESKEY_%s=%" PRIu64, name, pair->value.uint));
+        else if (pair->value.type == VALUE_STR && pair->value.len > 0)
+            add(v, arena_printf(&d->call, "OCF_RESKEY_%s=%s", name, pair->value.str));
+    }
+}
+
+static const char *const *environment(const struct instance *in, const struct request *r)
+{
+    const char **own = driver_strings(in->d, "Environment");
+    size_t room = FIXED_VARIABLES_MAX + (size_t)in->d->properties->len;
+    struct variables v = {0};
+
+    for (const char **entry = own; *entry != NULL; entry++)
+        room++;
+    v.all = arena_alloc(&in->d->call, room * sizeof *v.all);
+    add_standard(&v, in);
+    add_request(&v, in, r);
+    if (in->role != ROLE_NONE)
+        add_clone(&v);
+    add_parameters(&v, in);
+    for (const char **entry = own; *entry != NULL; entry++)
+        add(&v, *entry);
+    return v.all;
+}
+
+/* -------------------------------------------------------------- exit statuses */
+
+struct meaning {
+    int status;
+    enum driver_outcome outcome;
+    uint32_t code;
+    const char *words;
+};
+
+static struct meaning meaning_of(const struct program_result *r)
+{
+    static const struct meaning meanings[] = {
+        {OCF_SUCCESS, DRIVER_FAILED, ERROR_RESOURCE_FAILED, "success"},
+        {OCF_ERR_GENERIC, DRIVER_FAILED, ERROR_RESOURCE_FAILED, "error"},
+        {OCF_ERR_ARGS, DRIVER_NOT_HERE, ERROR_INVALID_PARAMETER, "invalid parameter"},
+        {OCF_ERR_UNIMPLEMENTED, DRIVER_NOT_HERE, ERROR_NOT_SUPPORTED, "not implemented"},
+        {OCF_ERR_PERM, DRIVER_NOT_HERE, ERROR_ACCESS_DENIED, "not permitted"},
+        {OCF_ERR_INSTALLED, DRIVER_NOT_HERE, ERROR_FILE_NOT_FOUND, "not installed"},
+        {OCF_ERR_CONFIGURED, DRIVER_NOWHERE, ERROR_CLUSTER_RESOURCE_CONFIGURATION_ERROR,
+         "not configured"},
+        {OCF_NOT_RUNNING, DRIVER_FAILED, ERROR_RESOURCE_FAILED, "not running"},
+        {OCF_RUNNING_PROMOTED, DRIVER_FAILED, ERROR_RESOURCE_FAILED, "promoted"},
+        {OCF_FAILED_PROMOTED, DRIVER_FAILED, ERROR_RESOURCE_FAILED, "promoted and failed"},
+        {OCF_DEGRADED, DRIVER_FAILED, ERROR_RESOURCE_FAILED, "degraded"},
+        {OCF_DEGRADED_PROMOTED, DRIVER_FAILED, ERROR_RESOURCE_FAILED, "promoted and degraded"},
+    };
+
+    for (unsigned i = 0; i < COUNT(meanings); i++)
+        if (meanings[i].status == r->status)
+            return meanings[i];
+    return (struct meaning){.outcome = DRIVER_FAILED,
+                            .code = r->timed_out ? ERROR_RESOURCE_CALL_TIMED_OUT
+                                                 : ERROR_RESOURCE_FAILED};
+}
+
+/* Get the best explanation in the agent's output: its exit reason, else the refusal of one of
+ * Pacemaker's tools, else its last line. */
+static const char *reason_in(const struct program_result *r, struct arena *a)
+{
+    static const char *const prefixes[] = {REASON_PREFIX, TOOLS_REFUSAL_PREFIX, ""};
+    const char *line = "";
+
+    for (unsigned i = 0; i < COUNT(prefixes) && line[0] == '\0'; i++)
+        line = program_last_line(r, prefixes[i], a);
+    return line;
+}
+
+static const char *limit_name(enum action action)
+{
+    if (action == ACTION_START || action == ACTION_PROMOTE)
+        return "StartTimeout";
+    return action == ACTION_STOP || action == ACTION_DEMOTE ? "StopTimeout" : "MonitorTimeout";
+}
+
+struct ending action_run(const struct instance *in, struct request request)
+{
+    struct arena *a = &in->d->call;
+    const char *action = action_name(request.action), *end, *reason;
+    const struct program p = {
+        .argv = (const char *const[]){in->agent.path, action, NULL},
+        .environment = environment(in, &request),
+        .limit_ms = request.limit_ms,
+        .progress = arena_printf(a, "the agent's %s", action),
+    };
+    struct program_result r;
+    struct meaning m;
+
+    program_run(&p, &r);
+    m = meaning_of(&r);
+    end = arena_printf(a, "%s %s", p.progress, program_describe(&r, a));
+    if (r.timed_out)
+        end = arena_printf(a, "%s (%" PRIu32 " ms; see %s)", end, p.limit_ms,
+                           limit_name(request.action));
+    else if (m.words != NULL)
+        end = arena_printf(a, "%s (%s)", end, m.words);
+    if (!request.recurring)
+        driver_log("%s", end);
+    reason = reason_in(&r, a);
+    return (struct ending){
+        .status = r.status,
+        .outcome = m.outcome,
+        .code = m.code,
+        .text = reason[0] != '\0' ? arena_printf(a, "%s: %s", end, reason) : end,
+    };
+}

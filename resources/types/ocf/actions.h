@@ -1,0 +1,53 @@
+/* Runs the actions of a resource's OCF agent, with the environment that agents know from Pacemaker,
+ * and tells what their exit statuses mean. Blocks. */
+#ifndef HOLDFAST_RESOURCES_OCF_ACTIONS_H
+#define HOLDFAST_RESOURCES_OCF_ACTIONS_H
+
+#include "resources/driver/driver.h"
+#include "resources/types/ocf/metadata.h"
+#include "resources/types/ocf/role.h"
+
+/* The exit statuses of OCF 1.1. */
+enum {
+    OCF_SUCCESS,
+    OCF_ERR_GENERIC,
+    OCF_ERR_ARGS,
+    OCF_ERR_UNIMPLEMENTED,
+    OCF_ERR_PERM,
+    OCF_ERR_INSTALLED,
+    OCF_ERR_CONFIGURED,
+    OCF_NOT_RUNNING,
+    OCF_RUNNING_PROMOTED,
+    OCF_FAILED_PROMOTED,
+    OCF_DEGRADED = 190,
+    OCF_DEGRADED_PROMOTED,
+};
+
+/* A resource and its agent. */
+struct instance {
+    struct driver *d;
+    struct agent agent;
+    struct metadata metadata;
+    struct type type; /* The agent's description. */
+    enum role role;
+    const char *tools; /* Folder of the substitutes for Pacemaker's tools; NULL: none. */
+};
+
+struct request {
+    enum action action;
+    uint32_t limit_ms;
+    bool recurring; /* A monitor of something that should run. Any other monitor is a probe. */
+    uint32_t level; /* OCF_CHECK_LEVEL; 0: not set. */
+};
+
+struct ending {
+    int status; /* -1: the agent has not exited by itself. */
+    /* The outcome if this action has failed: DRIVER_FAILED, DRIVER_NOT_HERE or DRIVER_NOWHERE. */
+    enum driver_outcome outcome;
+    uint32_t code;
+    const char *text; /* Action, status and the agent's reason. Lives as long as the call. */
+};
+
+struct ending action_run(const struct instance *in, struct request request);
+
+#endif

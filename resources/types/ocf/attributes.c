@@ -1,0 +1,46 @@
+#include "resources/types/ocf/attributes.h"
+
+#include <errno.h>
+#include <inttypes.h>
+#include <stdlib.h>
+#include <sys/stat.h>
+
+#include "base/digest.h"
+#include "resources/run/leftover.h"
+#include "resources/types/ocf/files.h"
+
+static const char *folder_of(bool lasting, struct arena *a)
+{
+    const char *own = getenv(LEFTOVER_MARK), *folder;
+
+    if (own == NULL) {
+        errno = EINVAL;
+        return NULL;
+    }
+    if (!lasting) /* A machine may run several nodes. */
+        return files_folder(
+            arena_printf(a, "ocf-attributes-%016" PRIx64, digest_bytes(own, strlen(own))), a);
+    folder = arena_printf(a, "%s/ocf-attributes", own);
+    return mkdir(folder, 0700) == 0 || errno == EEXIST ? folder : NULL;
+}
+
+/* Make a file's name of `name`: other characters, and a dot at the beginning, become %XX. */
+static const char *file_name(const char *name, struct arena *a)
+{
+    const char *encoded = "";
+
+    for (const char *c = name; *c != '\0'; c++) {
+        if (strchr(PLAIN_CHARACTERS, *c) != NULL && (c != name || *c != '.'))
+            encoded = arena_printf(a, "%s%c", encoded, *c);
+        else
+            encoded = arena_printf(a, "%s%%%02X", encoded, (unsigned char)*c);
+    }
+    return encoded;
+}
+
+const char *attribute_path(const char *name, bool lasting, struct arena *a)
+{
+    const char *folder = folder_of(lasting, a);
+
+    return folder != NULL ? arena_printf(a, "%s/%s", folder, file_name(name, a)) : NULL;
+}
