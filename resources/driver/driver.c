@@ -222,7 +222,10 @@ static bool leaves_online(const struct driver_call *call, enum driver_outcome ou
 {
     if (call->verb == DRIVER_OFFLINE)
         return outcome == DRIVER_STAYS_ONLINE;
-    return outcome == DRIVER_DONE || (call->verb == DRIVER_LOOKS_ALIVE && outcome == DRIVER_FAILED);
+    /* The monitor decides about a failed check: in maintenance the resource stays online. */
+    if (call->verb == DRIVER_LOOKS_ALIVE || call->verb == DRIVER_IS_ALIVE)
+        return outcome == DRIVER_DONE || outcome == DRIVER_FAILED;
+    return outcome == DRIVER_DONE;
 }
 
 static int serve(struct driver *d, const struct driver_ops *ops)
@@ -244,7 +247,8 @@ static int serve(struct driver *d, const struct driver_ops *ops)
             continue;
         answer = (struct driver_message){.number = answer.number};
         if (watched[0].revents != 0) {
-            if (recv(GUARDIAN_DRIVER_LINK, &call, sizeof call, 0) != sizeof call)
+            call = (struct driver_call){0}; /* An older monitor sends fewer members. */
+            if (recv(GUARDIAN_DRIVER_LINK, &call, sizeof call, 0) <= 0)
                 return 0; /* The monitor is gone, and the guardian ends everything. */
             answer.number = call.number;
             outcome = carry_out(d, ops, &call);
@@ -284,7 +288,8 @@ int driver_main(int argc, char **argv, const struct driver_ops *ops)
     }
     if (serves)
         return serve(&d, ops);
-    if (ops->clean_up != NULL)
+    /* A guardian that is older than this program has left the kinds that it does not know. */
+    if (holds_end(d.holds, true) && ops->clean_up != NULL)
         ops->clean_up(&d);
     return 0;
 }

@@ -12,6 +12,9 @@
  *    is one that is busy when the resource is to go offline. What it looks after goes on meanwhile.
  * 3. Announce a wait of more than DRIVER_PATIENCE_MS with driver_progress().
  *
+ * After the end of the lease offline() has the TerminateBudget; with a HOLD_UNDO only three
+ * quarters of it, so that clean_up() has time, too.
+ *
  * A driver runs as the monitor's user and sees all processes of the machine. Its output goes to the
  * resource's log. One thread, unless the driver makes more for itself. */
 #ifndef HOLDFAST_RESOURCES_DRIVER_H

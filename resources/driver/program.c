@@ -20,6 +20,7 @@ enum { PROGRESS_MS = 60000 };
 static _Noreturn void become(const struct program *p, int report, pid_t driver)
 {
     setpgid(0, 0);
+    holds_note_program(GUARDIAN_DRIVER_HOLDS, getpid());
     signal(SIGPIPE, SIG_DFL);
     for (const char *const *entry = p->environment; entry != NULL && *entry != NULL; entry++)
         putenv((char *)(uintptr_t)*entry);
@@ -118,6 +119,7 @@ void program_run(const struct program *p, struct program_result *ret)
         }
         while (waitpid(child, &status, 0) < 0 && errno == EINTR)
             continue;
+        holds_note_program(GUARDIAN_DRIVER_HOLDS, 0);
         if (read(report[0], &ret->error, sizeof ret->error) <= 0 && WIFEXITED(status))
             ret->status = WEXITSTATUS(status);
         ret->signal = WIFSIGNALED(status) ? WTERMSIG(status) : 0;

@@ -1,6 +1,7 @@
 /* Runs another program for a driver (an agent, a script, fsck) and waits for it, within a time
  * limit. What the program leaves running, such as a daemon, stays below the resource's guardian,
- * and ends with the resource. Blocks. */
+ * and ends with the resource. If the driver ends before the program, the program's whole process
+ * group is killed. Blocks. */
 #ifndef HOLDFAST_RESOURCES_DRIVER_PROGRAM_H
 #define HOLDFAST_RESOURCES_DRIVER_PROGRAM_H
 

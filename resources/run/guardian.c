@@ -83,8 +83,11 @@ static void hear(struct guardian *g, const struct guardian_message *m)
     case GUARDIAN_EXPIRED:
         log_error("guardian",
                   "guardian %d ended its service: the lease was over, and the monitor "
-                  "did nothing",
-                  (int)g->pid);
+                  "%s",
+                  (int)g->pid, m->value != 0 ? "had not stopped it in time" : "did nothing");
+        guardian_discharge(g);
+        if (g->events->expired != NULL)
+            g->events->expired(g->data);
         return;
     case GUARDIAN_GONE:
         g->said_gone = true;
@@ -316,16 +319,24 @@ void guardian_go_on(struct guardian *g)
     guardian_say(g, GUARDIAN_GO_ON, 0);
 }
 
+static void order_kill(struct guardian *g, enum guardian_order order)
+{
+    guardian_say(g, order, 0);
+    guardian_discharge(g);
+    /* Holds are outside the namespace and the cgroup: if the guardian was stopped by a signal,
+     * nothing else would end them. */
+    if (g->plan.driver != NULL && g->pid != 0 && !g->lost && !g->ended)
+        kill(g->pid, SIGCONT);
+}
+
 void guardian_kill(struct guardian *g)
 {
-    guardian_say(g, GUARDIAN_KILL, 0);
-    guardian_discharge(g);
+    order_kill(g, GUARDIAN_KILL);
 }
 
 void guardian_kill_at_once(struct guardian *g)
 {
-    guardian_say(g, GUARDIAN_KILL_AT_ONCE, 0);
-    guardian_discharge(g);
+    order_kill(g, GUARDIAN_KILL_AT_ONCE);
 }
 
 void guardians_kill(struct guardians *gs)

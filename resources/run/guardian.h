@@ -91,6 +91,8 @@ struct guardian_events {
     void (*exited)(int status, void *data);
     /* A command that ran beside the service has ended. */
     void (*ran)(enum guardian_command command, int status, void *data);
+    /* The lease is over, and the guardian has begun to kill everything by itself. */
+    void (*expired)(void *data);
     /* The guardian itself was killed; the monitor is ending the service. */
     void (*lost)(void *data);
     /* Always the last event: nothing of the service is left. */

@@ -52,10 +52,8 @@ static void obey(struct warden *w, const struct guardian_request *r)
             kill(w->main, SIGKILL);
         return;
     case GUARDIAN_STOP_SOFTLY:
-        w->stopping = true;
-        return;
     case GUARDIAN_GO_ON:
-        w->stopping = false;
+        w->stopping = r->order == GUARDIAN_STOP_SOFTLY;
         return;
     case GUARDIAN_TERMINATE:
         w->stopping = true;
@@ -144,7 +142,7 @@ static void serve(struct warden *w)
         if (warden_lease_is_over(w)) {
             w->killing = w->at_once = true;
             warden_kill_known(w); /* Kill first: once told, the monitor may take the CPU. */
-            warden_tell(w, GUARDIAN_EXPIRED, 0, 0);
+            warden_tell(w, GUARDIAN_EXPIRED, w->stopping, 0);
             break;
         }
         if (fds[3].revents != 0 && read(w->timer, &times, sizeof times) == sizeof times)

@@ -32,7 +32,7 @@ enum guardian_news {
     GUARDIAN_EXITED,      /* value: status */
     GUARDIAN_RAN,         /* value: status, detail: command */
     GUARDIAN_EXPIRED,     /* The lease ended and the monitor did nothing:
-                           * everything is being killed. */
+                           * everything is being killed. value: it was being stopped */
     GUARDIAN_GONE,
 };
 

@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
+#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/stat.h>
@@ -185,12 +186,19 @@ bool holds_find(int fd, enum hold_kind kind, struct hold *ret)
     return false;
 }
 
+/* Kinds that only a newer driver knows count, too. */
 static bool find_any(int fd, struct hold *ret)
 {
-    for (unsigned kind = HOLD_NONE + 1; kind < HOLD_KIND_COUNT; kind++)
-        if (holds_find(fd, (enum hold_kind)kind, ret))
-            return true;
-    return false;
+    struct hold table[HOLDS_MAX];
+    const struct hold *first = NULL;
+
+    table_read(fd, table);
+    for (const struct hold *hold = table; hold < table + HOLDS_MAX; hold++)
+        if (hold->kind != HOLD_NONE && (first == NULL || hold->kind < first->kind))
+            first = hold;
+    if (first != NULL && ret != NULL)
+        *ret = *first;
+    return first != NULL;
 }
 
 bool holds_are_empty(int fd)
@@ -215,7 +223,7 @@ static bool hold_end(const struct hold *hold)
     }
 }
 
-/* End the things of all kinds before `until`. */
+/* End the things of all kinds before `until`, but for HOLD_UNDO. */
 static bool end_kinds(int fd, enum hold_kind until, bool drop)
 {
     struct hold table[HOLDS_MAX];
@@ -224,7 +232,7 @@ static bool end_kinds(int fd, enum hold_kind until, bool drop)
     table_read(fd, table);
     for (unsigned kind = HOLD_NONE + 1; kind < until; kind++) {
         for (unsigned i = 0; i < HOLDS_MAX; i++) {
-            if (table[i].kind != kind)
+            if (table[i].kind != kind || kind == HOLD_UNDO)
                 continue;
             if (!hold_end(&table[i]))
                 all = false;
@@ -237,7 +245,7 @@ static bool end_kinds(int fd, enum hold_kind until, bool drop)
 
 bool holds_end(int fd, bool drop)
 {
-    return end_kinds(fd, HOLD_UNDO, drop);
+    return end_kinds(fd, HOLD_KIND_COUNT, drop);
 }
 
 void holds_end_quickly(int fd)
@@ -258,10 +266,30 @@ void holds_describe(int fd, char *text, size_t size)
 
     if (!find_any(fd, &hold))
         text[0] = '\0';
+    else if (hold.kind >= HOLD_KIND_COUNT)
+        snprintf(text, size, "something that only its newer driver knows");
     else if (hold.kind == HOLD_PROCESS)
         snprintf(text, size, "process %d", (int)hold.process.pid);
     else
         snprintf(text, size, "%s%s", names[hold.kind], hold.path);
+}
+
+/* ------------------------------------------------------------------ programs */
+
+/* The note is the open file's owner (fcntl(2)), which nothing else uses. The kernel keeps the group
+ * itself there, not its number, so the note never names a later group with the same number. */
+void holds_note_program(int fd, pid_t group)
+{
+    fcntl(fd, F_SETOWN, -group);
+}
+
+void holds_end_program(int fd)
+{
+    struct f_owner_ex owner;
+
+    if (fcntl(fd, F_GETOWN_EX, &owner) == 0 && owner.type == F_OWNER_PGRP && owner.pid > 1)
+        kill(-owner.pid, SIGKILL);
+    holds_note_program(fd, 0);
 }
 
 /* -------------------------------------------------------------------- orders */

@@ -13,7 +13,8 @@
  * is killed, the monitor starts another one; if both are killed, the next monitor does.
  *
  * A monitor may be older than the drivers and than its successor: kinds and members are only ever
- * added, at the end. Any process; no libuv. */
+ * added, at the end. A guardian leaves a kind that it does not know to the driver's clean-up. Any
+ * process; no libuv. */
 #ifndef HOLDFAST_RESOURCES_HOLDS_H
 #define HOLDFAST_RESOURCES_HOLDS_H
 
@@ -84,14 +85,20 @@ void holds_drop(int fd, enum hold_kind kind);
 bool holds_find(int fd, enum hold_kind kind, struct hold *ret);
 bool holds_are_empty(int fd);
 
-/* Try once to end all things but those of HOLD_UNDO. Returns whether all are gone. With `drop`,
- * remove the holds of those that are gone: allowed only when no driver runs. Only the ending of a
- * mount can block. */
+/* Try once to end all things of known kinds but HOLD_UNDO. Returns whether all are gone. With
+ * `drop`, remove the holds of those that are gone: allowed only when no driver runs. Only the
+ * ending of a mount can block. */
 bool holds_end(int fd, bool drop);
 /* Try once to end the things whose ending cannot block. Drops nothing. */
 void holds_end_quickly(int fd);
 /* Describe the first hold that is left, such as "process 4711", for people; "" if none is. */
 void holds_describe(int fd, char *text, size_t size);
+
+/* Note the process group of the program that the driver waits for; 0: none. If the driver ends
+ * meanwhile, its guardian calls holds_end_program(), which kills that group. So the next driver
+ * never works beside the rest of an interrupted start or stop. */
+void holds_note_program(int fd, pid_t group);
+void holds_end_program(int fd);
 
 /* Append an order. Returns its offset, or 0 with errno. The first is at HOLDS_FIRST_ORDER. */
 enum { HOLDS_FIRST_ORDER = HOLDS_MAX * sizeof(struct hold) };

@@ -80,8 +80,10 @@ bool warden_reap(struct warden *w)
         if (info.si_pid == 0)
             return true;
         /* Until the main process is reaped, no other group can have its number. */
-        if (info.si_pid == w->main && !w->stopping)
+        if (info.si_pid == w->main && (!w->stopping || w->plan->driver != NULL))
             kill(-w->main_group, SIGKILL);
+        if (info.si_pid == w->main && w->plan->driver != NULL)
+            holds_end_program(w->plan->driver->holds_fd);
         if (waitpid(info.si_pid, &status, __WALL) == info.si_pid)
             ended(w, info.si_pid, status);
     }
@@ -131,6 +133,10 @@ void warden_kill_everything(struct warden *w)
         tree_kill(&tree, getpid(), NULL, 0);
         if (w->in_cgroup)
             cgroup_kill(w->plan->cgroup);
+        /* The driver may have made a thing in its last system call, and another process may never
+         * die. */
+        if (w->plan->driver != NULL)
+            holds_end(w->plan->driver->holds_fd, false);
         wait_ms = wait_ms * 2 > KILL_ROUND_MS_MAX ? KILL_ROUND_MS_MAX : wait_ms * 2;
     }
     tree_release(&tree);

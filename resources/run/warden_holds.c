@@ -37,8 +37,8 @@ void warden_undo_driven(struct warden *w)
 
     end_holds(w);
     if (holds_find(driver->holds_fd, HOLD_UNDO, &hold))
-        clean_up(w, hold.undo.limit_ms);
-    else if (has_run && !w->at_once)
+        clean_up(w, hold.undo.limit_ms != 0 ? hold.undo.limit_ms : CLEAN_UP_MS);
+    else if ((has_run && !w->at_once) || !holds_are_empty(driver->holds_fd))
         clean_up(w, CLEAN_UP_MS);
     if (holds_are_empty(driver->holds_fd))
         unlink(driver->holds_path);

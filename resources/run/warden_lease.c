@@ -1,5 +1,6 @@
 /* Tells a guardian when the lease is over, without help from its monitor (lease_end.h). */
 #include "base/clock.h"
+#include "resources/run/holds.h"
 #include "resources/run/lease_end.h"
 #include "resources/run/warden.h"
 
@@ -14,8 +15,23 @@ enum {
     RING_MS = 10, /* A lookout rings the alarm when the end is this near. */
     /* If the monitor has not begun to stop a driven resource this long after the end of the lease,
      * it is frozen. The guardian then acts, so that the budget is left for the clean-up. */
-    DRIVER_GRACE_MS = 100,
+    UNDO_GRACE_MS = 100,
 };
+
+/* Get how long after the end of the lease the guardian leaves the service to the monitor. */
+static uint32_t leeway_ms(const struct warden *w)
+{
+    const struct guardian_driver *driver = w->plan->driver;
+    uint32_t budget_ms = w->plan->budget_ms;
+
+    if (driver != NULL && !w->stopping)
+        return budget_ms < UNDO_GRACE_MS ? budget_ms : UNDO_GRACE_MS;
+    /* Otherwise a stop that hangs would use up the budget, and the clean-up would come when the
+     * group runs elsewhere. */
+    if (driver != NULL && holds_find(driver->holds_fd, HOLD_UNDO, NULL))
+        return budget_ms - budget_ms / 4;
+    return budget_ms;
+}
 
 /* Get when the guardian must end everything without an order of the monitor; 0: never. A service
  * with a budget is not stopped in order then: that would be the task of the monitor, which is
@@ -23,11 +39,8 @@ enum {
 static uint64_t own_deadline(const struct warden *w)
 {
     uint64_t at_ms = w->deadline == NULL ? 0 : atomic_load(&w->deadline->at_ms);
-    uint32_t budget_ms = w->plan->budget_ms;
 
-    if (w->plan->driver != NULL && !w->stopping && budget_ms > DRIVER_GRACE_MS)
-        budget_ms = DRIVER_GRACE_MS;
-    return at_ms == 0 ? 0 : at_ms + budget_ms + LEASE_GRACE_MS;
+    return at_ms == 0 ? 0 : at_ms + leeway_ms(w) + LEASE_GRACE_MS;
 }
 
 int warden_watch_lease(struct warden *w)

@@ -120,6 +120,16 @@ static void on_not_started(uint32_t code, const char *text, void *data)
     driven_fail(data, HANDLER_FAILED, code, text);
 }
 
+static void on_expired(void *data)
+{
+    struct handler *h = data;
+
+    if (h->state == DRIVEN_STOPPING)
+        driven_end(h, true, "");
+    else
+        driven_fail(h, HANDLER_FAILED, ERROR_CLUSTER_NODE_DOWN, "lease expired");
+}
+
 static void on_lost(void *data)
 {
     struct handler *h = data;
@@ -145,6 +155,7 @@ static const struct guardian_events driven_guardian_events = {
     .started = driven_on_started,
     .not_started = on_not_started,
     .exited = driven_on_exited,
+    .expired = on_expired,
     .lost = on_lost,
     .gone = on_gone,
 };
@@ -202,7 +213,7 @@ static void driven_online(struct handler *h, const uint8_t *instructions, size_t
     if (!prepare(h, instructions, len)) {
         int error = errno;
 
-        fail_later(h, HANDLER_FAILED, error_from_errno(error),
+        fail_later(h, HANDLER_CANNOT_ONLINE_HERE, error_from_errno(error),
                    arena_printf(&h->arena,
                                 "cannot note what it holds in /run/holdfast-holds (without root: "
                                 "in /dev/shm): %s",

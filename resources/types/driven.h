@@ -12,6 +12,8 @@ enum {
     DRIVER_PATIENCE_MS = 10000,
     /* After this many drivers in a row have crashed or hung, the resource fails. */
     DRIVER_TRIES_MAX = 3,
+    /* If a driver sends more messages within a second and one call, the resource fails. */
+    DRIVER_MESSAGES_MAX = 1000,
 };
 
 extern const struct handler_ops driven_handler;

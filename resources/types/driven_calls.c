@@ -6,7 +6,7 @@
 
 #include "base/error.h"
 #include "base/log.h"
-#include "base/text.h"
+#include "resources/run/foreign_text.h"
 #include "resources/types/driven_private.h"
 
 static void on_silence(uv_timer_t *timer);
@@ -32,6 +32,7 @@ void driven_call_next(struct handler *h)
         return;
     h->call = (struct driver_call){next_verb(h), h->call.number + 1, h->order};
     h->text[0] = '\0';
+    h->heard = 0;
     /* If the call is lost, the driver is silent, and is replaced. */
     send(h->link, &h->call, sizeof h->call, MSG_DONTWAIT | MSG_NOSIGNAL);
     expect_message(h, 0);
@@ -72,8 +73,12 @@ static bool may_try_again(struct handler *h, uint32_t code, const char *what)
 static void on_silence(uv_timer_t *timer)
 {
     struct handler *h = timer->data;
+    char byte;
 
-    if (may_try_again(h, ERROR_RESOURCE_CALL_TIMED_OUT, "hung"))
+    /* After a freeze of the monitor, its timers run before it reads the answer. */
+    if (!h->replacing && recv(h->link, &byte, 1, MSG_DONTWAIT | MSG_PEEK) > 0)
+        expect_message(h, 0);
+    else if (may_try_again(h, ERROR_RESOURCE_CALL_TIMED_OUT, "hung"))
         driven_replace(h);
 }
 
@@ -148,33 +153,39 @@ static void hear(struct handler *h, const struct driver_message *m)
     }
 }
 
-/* Make a text that came from a foreign program fit to be stored: one line of valid UTF-8. */
-static void mend_text(char text[DRIVER_TEXT_BYTES])
+/* Count a message. Returns whether the driver says more than any work explains: the monitor has
+ * real-time priority, and passes much of it on to the daemon. */
+static bool babbles(struct handler *h)
 {
-    size_t len = strnlen(text, DRIVER_TEXT_BYTES - 1);
-    uint32_t code;
+    uint64_t now_ms = uv_now(h->context->loop);
 
-    text[len] = '\0';
-    for (size_t at = 0, n; at < len; at += n) {
-        n = utf8_decode(text + at, len - at, &code);
-        if (n == 0 || code < ' ' || code == 0x7f) {
-            text[at] = n == 0 ? '?' : ' ';
-            n = 1;
-        }
+    if (now_ms - h->heard_since_ms >= 1000) {
+        h->heard_since_ms = now_ms;
+        h->heard = 0;
     }
+    return ++h->heard > DRIVER_MESSAGES_MAX;
 }
 
 void driven_on_readable(uv_poll_t *poll, int error, int events)
 {
     struct handler *h = poll->data;
     struct driver_message m;
+    ssize_t n = recv(h->link, &m, sizeof m, MSG_DONTWAIT);
 
-    (void)error;
     (void)events;
-    if (recv(h->link, &m, sizeof m, MSG_DONTWAIT) != sizeof m || driven_is_over(h) || h->replacing)
+    if (n < 0 && error == 0)
         return;
-    mend_text(m.text);
-    hear(h, &m);
+    if (driven_is_over(h)) {
+        uv_poll_stop(poll);
+    } else if (n <= 0) {
+        driven_fail(h, HANDLER_FAILED, ERROR_RESOURCE_FAILED, "its driver has shut its link down");
+    } else if (babbles(h)) {
+        driven_fail(h, HANDLER_FAILED, ERROR_RESOURCE_FAILED,
+                    "its driver floods the monitor with messages");
+    } else if (n == sizeof m && !h->replacing) {
+        foreign_text_mend(m.text, sizeof m.text);
+        hear(h, &m);
+    }
 }
 
 void driven_on_started(pid_t pid, void *data)
@@ -201,8 +212,9 @@ void driven_on_exited(int wait_status, void *data)
     if (!h->replacing && !may_try_again(h, ERROR_PROCESS_ABORTED, what))
         return;
     /* The next driver repeats the call, so the last words of this one do not count. */
-    while (recv(h->link, &unread, sizeof unread, MSG_DONTWAIT) > 0)
-        continue;
+    for (unsigned i = 0; i < DRIVER_MESSAGES_MAX; i++)
+        if (recv(h->link, &unread, sizeof unread, MSG_DONTWAIT) <= 0)
+            break;
     h->replacing = false;
     forget_driver(h);
     guardian_run(h->guardian, GUARDIAN_MAIN);

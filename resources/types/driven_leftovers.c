@@ -1,5 +1,6 @@
 /* Ends what driven resources still hold after their monitor and their guardians were all killed:
  * driven_end_leftovers() of driven.h. */
+#include <errno.h>
 #include <fcntl.h>
 #include <stdlib.h>
 #include <unistd.h>
@@ -30,6 +31,20 @@ static const char *text_in(const struct value *order, const char *key)
     return text;
 }
 
+/* Have the old processes ended before the clean-up: one of them may be in the middle of a start.
+ * Those without the mark of resources/run/leftover.h are found only by their cgroup. */
+static void hold_cgroup(int holds, const char *cgroup)
+{
+    struct hold hold;
+
+    memset(&hold, 0, sizeof hold);
+    hold.kind = HOLD_CGROUP;
+    if (cgroup[0] == '\0' || strlen(cgroup) >= sizeof hold.path || holds_are_empty(holds))
+        return;
+    strcpy(hold.path, cgroup);
+    holds_take(holds, &hold);
+}
+
 /* Make the plan of a guardian that ends what the file at `path` names. */
 static void leftover_init(struct leftover *l, const char *path, const char *dir, struct arena *a)
 {
@@ -40,9 +55,15 @@ static void leftover_init(struct leftover *l, const char *path, const char *dir,
 
     l->driver = (struct guardian_driver){
         .link_fd = -1, .holds_fd = open(path, O_RDWR | O_CLOEXEC), .holds_path = path};
+    if (l->driver.holds_fd < 0 && errno != ENOENT) {
+        log_error("monitor", "cannot tell what an earlier monitor has left: %s: %s", path,
+                  strerror(errno));
+        log_exit(1);
+    }
     if (holds_read_order(l->driver.holds_fd, HOLDS_FIRST_ORDER, &encoded))
         msgpack_read(encoded.data, encoded.len, a, &order);
     bytes_release(&encoded);
+    hold_cgroup(l->driver.holds_fd, text_in(order, "cgroup"));
     *c = (struct handler_context){.dir = dir,
                                   .node = text_in(order, "node"),
                                   .group = text_in(order, "group"),

@@ -30,6 +30,8 @@ struct handler {
     bool replacing; /* The present driver is being killed. */
     bool knows;     /* The present driver has brought the resource online, or found it. */
     uint32_t checkpoint;
+    unsigned heard; /* Messages since `heard_since_ms`, or since the call if that is later. */
+    uint64_t heard_since_ms;
     unsigned tries;          /* Drivers in a row that crashed or hung. */
     struct driver_call call; /* The call that the driver works on; verb 0: none. */
     enum driver_verb check;  /* The check that the monitor waits for; 0: none. */

@@ -4,7 +4,7 @@
  * A driver is started as `PROGRAM serve` or `PROGRAM clean-up`, with the descriptors of
  * resources/run/guardian.h. Its orders are in the file of holds, as MessagePack:
  *
- *   {type, node, group, resource, dir, id, token, budget_ms, properties,
+ *   {type, node, group, resource, dir, cgroup, id, token, budget_ms, properties,
  *    instruction: a number or a text, if one was given, destination, destination_host}
  *
  * The first order is that to come online. After an upgrade a monitor is older than the drivers

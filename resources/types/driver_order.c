@@ -34,12 +34,13 @@ uint64_t driver_order_append(int fd, const struct handler_context *c, const uint
     uint64_t offset;
 
     msgpack_sink_init(&m, &order);
-    sink_map(s, instructed ? 12 : 11);
+    sink_map(s, instructed ? 13 : 12);
     sink_kv_str(s, "type", c->type_name);
     sink_kv_str(s, "node", c->node);
     sink_kv_str(s, "group", c->group);
     sink_kv_str(s, "resource", c->resource);
     sink_kv_str(s, "dir", c->dir);
+    sink_kv_str(s, "cgroup", c->cgroup);
     sink_kv_uint(s, "id", c->id);
     sink_kv_uint(s, "token", c->token);
     sink_kv_uint(s, "budget_ms", c->budget_ms);

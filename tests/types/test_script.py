@@ -147,7 +147,7 @@ def test_what_it_has_left_is_undone_whoever_is_killed(node, service, victims):
     service.online()
     daemons = service.daemons()
     pids = " ".join(str(pid) for pid in node.pids(victims.replace("NAME", service.name)))
-    node.sh(f"kill -STOP {pids}; kill -KILL {pids}")
+    node.sh(f"kill -STOP {pids}; kill -KILL {pids} || true")  # One may end with another.
     wait_for(lambda: "terminate" in service.calls(), "it is terminated")
     assert not set(daemons) & set(service.daemons())
     node.wait("node", "n1", "Up")

@@ -109,19 +109,22 @@ static enum driver_outcome script_offline(struct driver *d)
     return DRIVER_DONE;
 }
 
-/* A terminate that succeeds is believed. One that fails may just have found nothing to end. */
+/* A terminate that succeeds is believed unless is-alive contradicts it. One that fails may just
+ * have found nothing to end, but then is-alive has to say so. */
 static void script_clean_up(struct driver *d)
 {
     struct program_result r;
+    bool terminated;
 
     if (!holds_find(d->holds, HOLD_UNDO, NULL))
         return;
-    if (!run(d, "terminate", "StopTimeout", &r)) {
+    terminated = run(d, "terminate", "StopTimeout", &r);
+    if (!terminated)
         driver_log("the script's terminate %s", program_describe(&r, &d->call));
-        if (run(d, "is-alive", "CheckTimeout", &r) || r.status < 0)
-            return;
-    }
-    holds_drop(d->holds, HOLD_UNDO);
+    if (run(d, "is-alive", "CheckTimeout", &r))
+        driver_log("the script's is-alive still succeeds after terminate");
+    else if (terminated || r.status > 0)
+        holds_drop(d->holds, HOLD_UNDO);
 }
 
 int main(int argc, char **argv)

@@ -1,0 +1,10 @@
+/* Texts that come from services and foreign programs. Any thread. */
+#ifndef HOLDFAST_RESOURCES_FOREIGN_TEXT_H
+#define HOLDFAST_RESOURCES_FOREIGN_TEXT_H
+
+#include <stddef.h>
+
+/* Make a text fit to be stored: one line of valid UTF-8, with a NUL within `size` bytes. */
+void foreign_text_mend(char *text, size_t size);
+
+#endif
