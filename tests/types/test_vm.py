@@ -213,16 +213,23 @@ def test_it_migrates_live_even_if_its_driver_crashes_meanwhile(nodes, vm):
     vm.wait("Online")
     vm.wait_until_it_counts()
     assert vm.places() == ["n2"] and vm.boots() == 1 and vm.states() == []
-    vm.set("LiveMigration=1")
-    vm.move(nodes[0])
-    vm.wait_until_it_counts()
-    assert vm.places() == ["n1"] and vm.boots() == 1
-    assert "migrated live" in vm.n1.holdfast("events")
+
+
+@long
+def test_a_defined_guest_migrates_there_and_back_by_its_property(nodes, vm):
+    for node in nodes:
+        vm.virsh(f"define {vm.xml}", node)
+    vm.set(f"Domain={vm.name}", "LiveMigration=1", "OfflineAction=turn-off")
+    vm.online()
+    for node in reversed(nodes):
+        vm.move(node)
+        vm.wait_until_it_counts()
+        assert vm.places() == [node.name] and vm.boots() == 1
 
 
 # ------------------------------------------------------------------ what is found
 
-def test_a_running_guest_is_taken_over_and_outlives_driver_and_libvirtd(vm):
+def test_a_running_guest_is_taken_over_and_needs_no_libvirtd_to_live_or_to_end(vm):
     vm.virsh(f"'define {vm.xml}; autostart {vm.name}; start {vm.name}'")
     vm.set(f"Domain={vm.uuid}", "LooksAlivePollInterval=100")
     pids = vm.pids(vm.n1)
@@ -235,8 +242,11 @@ def test_a_running_guest_is_taken_over_and_outlives_driver_and_libvirtd(vm):
     wait_for(lambda: not vm.n1.succeeds("systemctl is-active guests"), "libvirtd has ended")
     start_libvirt(vm.n1)
     assert vm.pids(vm.n1) == pids and vm.n1.ask("resource", "show", vm.name)["state"] == "Online"
-    vm.offline("shut-down")
-    assert vm.boots() == 1 and vm.console()[-1] == "goodbye"
+    assert vm.boots() == 1
+    with libvirt_hangs(vm.n1):
+        vm.n1.holdfast("resource", "fail", vm.name)
+        vm.wait("Failed")
+        assert vm.places() == []
 
 
 def test_a_paused_copy_without_the_ticket_is_not_resumed(vm):
@@ -280,6 +290,7 @@ def test_a_guest_that_is_not_held_does_not_run_and_is_not_forgotten(vm):
     assert vm.places() == [] and vm.console() == []
 
 
+@long
 def test_a_start_that_libvirtd_finishes_after_the_driver_is_killed_is_undone(vm):
     with libvirt_waits(vm.n1, "prepare") as arrives:
         vm.call("online")
@@ -288,14 +299,6 @@ def test_a_start_that_libvirtd_finishes_after_the_driver_is_killed_is_undone(vm)
         wait_for(lambda: not vm.drivers(), "its driver is killed")
     vm.wait("Failed")
     assert vm.name not in vm.virsh("list") and vm.places() == [] and vm.console() == []
-
-
-def test_the_guest_is_killed_without_libvirtd(vm):
-    vm.online()
-    with libvirt_hangs(vm.n1):
-        vm.n1.holdfast("resource", "fail", vm.name)
-        vm.wait("Failed")
-        assert vm.places() == []
 
 
 @long
@@ -328,7 +331,7 @@ def test_a_save_while_libvirtd_hangs_leaves_the_guest_running(vm):
 @pytest.mark.parametrize("how, state, said", [
     ("o", "Offline", "has shut itself down"),
     ("p", "Failed", "has panicked"),
-    ("kill -KILL", "Failed", "was killed"),
+    pytest.param("kill -KILL", "Failed", "was killed", marks=long),
     pytest.param("kill -ABRT", "Failed", "has crashed", marks=long),
     pytest.param("kill -TERM", "Failed", "signal from the host", marks=long),
     pytest.param("destroy", "Failed", "destroyed through libvirt", marks=long)])

@@ -7,12 +7,15 @@
 #include "resources/types/vm/guest.h"
 #include "resources/types/vm/watch.h"
 
+/* Get the guest; once in each call. */
 static struct guest *guest_of(struct driver *d)
 {
     static struct guest guest;
 
     if (guest.driver == NULL)
         guest_init(&guest, d);
+    else
+        guest.has_answered = true;
     return &guest;
 }
 
@@ -112,17 +115,19 @@ static enum driver_outcome vm_check(struct driver *d, bool thorough)
 
 static enum driver_outcome vm_online(struct driver *d)
 {
-    enum driver_outcome outcome = guest_start(guest_of(d));
+    struct guest *g = guest_of(d);
+    enum driver_outcome outcome = guest_start(g);
 
-    guest_end_call(guest_of(d));
+    guest_end_call(g);
     return outcome;
 }
 
 static enum driver_outcome vm_offline(struct driver *d)
 {
-    enum driver_outcome outcome = guest_stop(guest_of(d));
+    struct guest *g = guest_of(d);
+    enum driver_outcome outcome = guest_stop(g);
 
-    guest_end_call(guest_of(d));
+    guest_end_call(g);
     return outcome;
 }
 

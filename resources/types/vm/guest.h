@@ -18,6 +18,8 @@ struct guest {
     const char *name; /* NULL: not known yet. */
     const char *xml;  /* The contents of Domain's file; NULL: Domain is no file, or is not read. */
     struct qemu qemu; /* Open only if it is held. */
+    /* An earlier call of this process has ended. So the present one repeats no former driver's. */
+    bool has_answered;
     /* Owned, and given back at the end of each call; NULL: none. */
     virConnectPtr connection;
     virDomainPtr domain;

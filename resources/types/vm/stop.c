@@ -148,8 +148,9 @@ static enum driver_outcome save(struct guest *g, const struct state *s)
     struct transfer t = {
         .kind = TRANSFER_SAVE, .text = saving, .limit_ms = newest_number(g, "TransferTimeout")};
     char error[CONNECTION_ERROR_BYTES];
+    bool has_begun = prepare(g, s, error);
 
-    if (prepare(g, s, error)) {
+    if (has_begun) {
         t.domain = g->domain;
         /* libvirt would pause the guest, too. But a libvirtd that restarts then resumes it, even
          * if the file is complete by then, and the file would be older than the disks. */
@@ -161,7 +162,8 @@ static enum driver_outcome save(struct guest *g, const struct state *s)
     if (!qemu_has_ended(&g->qemu, 0))
         return stay_unsaved(g, s, error);
     if (access(saved, F_OK) != 0) { /* Otherwise a former driver has done all. */
-        if (!state_is_complete(saving))
+        /* The guest may have run on after the save of an earlier call. */
+        if ((g->has_answered && !has_begun) || !state_is_complete(saving))
             return driver_fail(ERROR_RESOURCE_FAILED,
                                "the guest ended before it was saved, and will boot anew: %s",
                                error);
