@@ -93,7 +93,6 @@ def test_the_example_of_the_page_runs(engine):
     engine.api("POST", f"/images/{IMAGE}/tag?repo=docker.io/library/busybox&tag=latest")
     said = engine.host.sh("\n".join(re.findall(r"^    (.*)", page, re.MULTILINE)))
     assert "welcome" in said
-    assert engine.inspect("holdfast-pages") is None
 
 
 def test_it_gets_its_properties_and_stops_by_the_signal_of_its_image(engine):
@@ -103,7 +102,8 @@ def test_it_gets_its_properties_and_stops_by_the_signal_of_its_image(engine):
               StopSignal="SIGUSR1").online()
     box.do("offline", "--wait")
     assert box.do("logs").splitlines() == [f"12 b c {box.name} /bin", "bye"]
-    assert not box.sleepers() and engine.inspect(box.container) is None
+    assert not box.sleepers()
+    wait_for(lambda: engine.inspect(box.container) is None, "it is removed")
 
 
 @long

@@ -3,6 +3,7 @@
 #include <ctype.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <glob.h>
 #include <signal.h>
 #include <unistd.h>
 
@@ -156,17 +157,23 @@ static enum driver_outcome needs_cgroup(void)
                       "with Linux 5.14 or later, and it has none here; leave PidMode out");
 }
 
-/* Without cgroup.kill, the guardian would wait for the processes in a cgroup for ever. */
-static bool can_kill_in(const char *top, const char *path, struct arena *a)
+/* Get the folder of the cgroups; NULL if the kernel cannot kill one. The guardian would then wait
+ * for ever for a held cgroup to become empty. The topmost cgroup never has cgroup.kill. */
+static const char *killable_top(struct arena *a)
 {
-    return top != NULL && path != NULL &&
-           access(arena_printf(a, "%s%s/cgroup.kill", top, path), W_OK) == 0;
+    const char *top = keep(cgroup_mount_point(), a);
+    glob_t found;
+
+    if (top == NULL || glob(arena_printf(a, "%s/*/cgroup.kill", top), 0, NULL, &found) != 0)
+        return NULL;
+    globfree(&found);
+    return top;
 }
 
 enum driver_outcome custody_expect(struct driver *d, const json_t *container)
 {
     const struct hold undo = {.kind = HOLD_UNDO, .undo.limit_ms = CLEAN_UP_MS};
-    const char *top = keep(cgroup_mount_point(), &d->call);
+    const char *top = killable_top(&d->call);
 
     if (top == NULL && !has_own_processes(container))
         return needs_cgroup();
@@ -198,7 +205,7 @@ enum driver_outcome custody_take(struct driver *d, const json_t *container, bool
 {
     const char *id = text_of(json_object_get(container, "Id"));
     pid_t pid = (pid_t)json_number_value(member_of(container, "State", "Pid"));
-    const char *top = keep(cgroup_mount_point(), &d->call), *cgroup;
+    const char *top = killable_top(&d->call), *cgroup;
     struct hold process;
 
     *ret_ended = !hold_process_init(&process, pid);
@@ -216,7 +223,8 @@ enum driver_outcome custody_take(struct driver *d, const json_t *container, bool
         return cannot_hold();
     cgroup = keep(cgroup_path_of(pid), &d->call);
     /* A cgroup that is not named after the container may have other processes, too. */
-    if (can_kill_in(top, cgroup, &d->call) && strstr(cgroup, id) != NULL) {
+    if (top != NULL && cgroup != NULL && strstr(cgroup, id) != NULL &&
+        access(arena_printf(&d->call, "%s%s/cgroup.kill", top, cgroup), W_OK) == 0) {
         const char *end = strchrnul(strstr(cgroup, id), '/');
 
         if (!hold_path(d, HOLD_CGROUP,

@@ -138,7 +138,7 @@ static enum driver_outcome container_offline(struct driver *d)
     if (!holds_find(d->holds, HOLD_PERMIT, NULL))
         return DRIVER_DONE; /* Nothing was created. */
     overdue = !at_once && custody_recall(d, &facts) && !stop(d, limit_ms);
-    driver_progress(0, "the container to end");
+    driver_progress(KILL_MS + 3 * ENGINE_GLANCE_MS, "the container to end");
     holds_end(d->holds, false);
     if (state_ends_within(d, KILL_MS)) {
         output_finish(d);

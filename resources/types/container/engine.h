@@ -9,9 +9,9 @@
 #include "base/bytes.h"
 #include "resources/driver/driver.h"
 
-enum { HTTP_NOT_FOUND = 404 };
+enum { HTTP_NOT_FOUND = 404, HTTP_CONFLICT = 409 };
 /* Time for a request that the resource can do without. */
-enum { ENGINE_GLANCE_MS = 1500 };
+enum { ENGINE_GLANCE_MS = 3000 };
 
 struct engine_request {
     const char *method, *path;

@@ -1,6 +1,7 @@
 #include "resources/types/container/start.h"
 
 #include <errno.h>
+#include <poll.h>
 
 #include "base/clock.h"
 #include "base/error.h"
@@ -13,6 +14,8 @@
 
 /* Also removes the volumes that have no name: no later container would find them. */
 #define REMOVAL "?force=1&v=1"
+
+enum { REMOVE_AGAIN_MS = 100 };
 
 /* Send one request of the start, and say what the resource waits for. */
 static struct engine_answer step(struct driver *d, const char *what, const char *method,
@@ -115,6 +118,21 @@ static enum driver_outcome take_over(struct driver *d, const char *id)
     return driver_say(DRIVER_DONE, 0, "taken over: the container ran already");
 }
 
+/* The engine may still be at a removal that the last stop has not waited for. */
+static struct engine_answer remove_former(struct driver *d, const char *id)
+{
+    uint32_t limit_ms = driver_number(d, "StartTimeout");
+    uint64_t end_ms = clock_boot_ms() + limit_ms;
+    struct engine_answer a =
+        step(d, "remove the former container", "DELETE", path_of(d, id, REMOVAL), NULL);
+
+    while (a.status == HTTP_CONFLICT && clock_boot_ms() < end_ms) {
+        poll(NULL, 0, REMOVE_AGAIN_MS);
+        a = engine_ask_about(d, "DELETE", id, REMOVAL, ENGINE_GLANCE_MS);
+    }
+    return a;
+}
+
 /* Deal with whatever has the container's name. The engine lets only one container have it, so the
  * resource cannot run twice on this node. */
 static enum driver_outcome start_with(struct driver *d, const json_t *spec)
@@ -138,7 +156,7 @@ static enum driver_outcome start_with(struct driver *d, const json_t *spec)
         return take_over(d, id);
     if (runs)
         driver_log("replacing the container %s, which runs with another configuration", name);
-    a = step(d, "remove the former container", "DELETE", path_of(d, id, REMOVAL), NULL);
+    a = remove_former(d, id);
     if (!a.ok && a.status != HTTP_NOT_FOUND)
         return engine_fail(&a, "remove the former container");
     return create_and_run(d, spec);

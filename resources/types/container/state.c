@@ -82,7 +82,7 @@ enum driver_outcome state_fail_ended(struct driver *d, const char *id)
     uint64_t end_ms;
     struct engine_answer a;
 
-    driver_progress(0, "the engine to tell how the container has ended");
+    driver_progress(3 * ENGINE_GLANCE_MS, "the engine to tell how the container has ended");
     output_finish(d);
     /* The engine learns of the end a moment later than the kernel. */
     for (end_ms = clock_boot_ms() + ENGINE_GLANCE_MS;; poll(NULL, 0, ASK_AGAIN_MS)) {
