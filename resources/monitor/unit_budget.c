@@ -5,8 +5,9 @@
 #include "base/log.h"
 #include "resources/monitor/unit_private.h"
 
-/* Stop a resource that has a budget as if it were taken offline. If it is being stopped or
- * terminated already, let that go on. Its state is TERMINATING until it has ended. */
+/* Stop a resource that has a budget as if it were taken offline, unless its type ends at once. If it
+ * is being stopped or terminated already, let that go on. Its state is TERMINATING until it has
+ * ended. */
 static void unit_stop_until(struct unit *u, uint64_t hard_ms, uint32_t code, const char *text)
 {
     bool stops = u->state == MONITOR_OFFLINE_PENDING;
@@ -19,8 +20,12 @@ static void unit_stop_until(struct unit *u, uint64_t hard_ms, uint32_t code, con
         return;
     }
     unit_begin_end(u, MONITOR_FAILED, code, text);
-    if (!stops)
+    if (u->life->context.type->ends_at_once) {
+        u->terminated = true;
+        u->life->ops->terminate(u->handler);
+    } else if (!stops) {
         u->life->ops->offline(u->handler, NULL, 0);
+    }
 }
 
 void unit_kill_overdue(struct unit *u)

@@ -229,7 +229,7 @@ static void driven_online(struct handler *h, const uint8_t *instructions, size_t
         .log_folder = arena_printf(&h->arena, "%s/resources", c->dir),
         .cgroup = c->cgroup,
         .host_processes = true,
-        .budget_ms = c->budget_ms,
+        .budget_ms = c->type->ends_at_once ? 0 : c->budget_ms,
         .driver = &h->driver,
     };
     h->guardian = guardian_start(c->guardians, &h->plan, &driven_guardian_events, h);

@@ -54,6 +54,9 @@ struct type {
      * gives one. If `ending_ms_for` is set, that tells it from the resource's properties. */
     uint32_t ending_ms;
     uint32_t (*ending_ms_for)(const struct type *t, const struct value *properties);
+    /* When the lease ends, such a resource is not stopped in order first: its guardian ends its
+     * holds at once, and its TerminateBudget is the time that this takes. For types with a driver. */
+    bool ends_at_once;
 };
 
 unsigned type_count(void);
