@@ -65,7 +65,7 @@ LIBS_NODE    := -lraft -linih -lz
 DRIVER_NAMES := $(patsubst resources/types/%/driver.c,%,$(wildcard resources/types/*/driver.c))
 DRIVERS      := $(addprefix $(BUILD)/drivers/,$(DRIVER_NAMES))
 DRIVER_KIT   := $(call objects,$(wildcard resources/driver/*.c resources/run/hold*.c) $(TYPES_DATA) \
-    $(addprefix resources/run/,cgroup.c exec.c realtime.c self.c tree.c) net/msgpack.c net/msgpack_scan.c)
+    $(addprefix resources/run/,cgroup.c exec.c netlink.c realtime.c self.c tree.c) net/msgpack.c net/msgpack_scan.c)
 driver_own   = $(call objects,$(filter-out %/type.c,$(wildcard resources/types/$(1)/*.c)))
 driver_flags = $(if $(wildcard resources/types/$(1)/libs),$(shell pkg-config $(2) $(file <resources/types/$(1)/libs)))
 

@@ -13,6 +13,8 @@
 #include "base/digest.h"
 #include "base/memory.h"
 #include "base/reset_mark.h"
+#include "resources/run/hold_address.h"
+#include "resources/run/hold_mount.h"
 #include "resources/run/hold_process.h"
 
 /* A hold lies within one page, so a process that is killed writes all of it or nothing. */
@@ -218,6 +220,10 @@ static bool hold_end(const struct hold *hold)
         return hold_process_end(hold);
     case HOLD_CGROUP:
         return hold_cgroup_end(hold);
+    case HOLD_ADDRESS:
+        return hold_address_end(hold);
+    case HOLD_MOUNT:
+        return hold_mount_end(hold);
     default:
         return false;
     }

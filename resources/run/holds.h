@@ -55,6 +55,7 @@ struct hold {
         struct {
             uint64_t device; /* The block device that is mounted; 0: none is. */
             uint32_t flags;  /* See hold_mount.h. */
+            uint64_t disk_sequence;
         } mount;
         struct {
             uint32_t limit_ms; /* The longest time that one run of clean_up() may take. */

@@ -1,0 +1,40 @@
+#include "resources/driver/claim.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdlib.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "base/digest.h"
+#include "base/memory.h"
+#include "resources/run/holds.h"
+
+/* A claim is a lock on one byte of a file that stays empty. Nodes that share /run but have a
+ * network namespace each count as different machines. */
+static off_t byte_of(const char *name)
+{
+    struct stat network = {0};
+
+    stat("/proc/self/ns/net", &network);
+    return (off_t)((digest_bytes(name, strlen(name)) ^ network.st_ino << 8) >> 2);
+}
+
+bool claim_take(const char *name)
+{
+    struct flock lock = {.l_type = F_WRLCK, .l_start = byte_of(name), .l_len = 1};
+    char *folder = holds_folder(), *path;
+    int fd, error;
+
+    if (folder == NULL)
+        return false;
+    path = xasprintf("%s/claims", folder);
+    fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
+    error = fd < 0 || fcntl(fd, F_OFD_SETLK, &lock) != 0 ? errno : 0;
+    if (fd >= 0 && error != 0)
+        close(fd);
+    free(path);
+    free(folder);
+    errno = error;
+    return error == 0;
+}

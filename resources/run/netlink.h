@@ -1,0 +1,32 @@
+/* Requests to the kernel's routing netlink (rtnetlink(7)), with libc alone. The kernel carries a
+ * request out within the call that sends it, so nothing here waits for a peer or a device. Any
+ * process. */
+#ifndef HOLDFAST_RESOURCES_NETLINK_H
+#define HOLDFAST_RESOURCES_NETLINK_H
+
+#include <linux/rtnetlink.h>
+#include <stddef.h>
+#include <stdint.h>
+
+struct netlink_request {
+    struct nlmsghdr header;
+    uint8_t payload[240];
+};
+
+/* Begin a request whose fixed part, such as a struct ifaddrmsg, is `fixed`. */
+void netlink_init(struct netlink_request *r, uint16_t type, uint16_t flags, const void *fixed,
+                  size_t len);
+/* Append an attribute, which must fit. Returns it, for netlink_end_nest(). */
+struct rtattr *netlink_add(struct netlink_request *r, uint16_t type, const void *data, size_t len);
+/* Make all attributes that were added after `nest` its content. */
+void netlink_end_nest(struct netlink_request *r, struct rtattr *nest);
+
+/* Send the request, and call `take` (may be NULL) for each message of the answer. Returns 0 or an
+ * errno; EINTR if what a dump lists has changed meanwhile. */
+int netlink_ask(struct netlink_request *r, void (*take)(const struct nlmsghdr *m, void *data),
+                void *data);
+/* Get the content of an attribute of `m`, whose fixed part has `fixed_len` bytes. NULL if there is
+ * none of this type with exactly `len` bytes. */
+const void *netlink_find(const struct nlmsghdr *m, size_t fixed_len, uint16_t type, size_t len);
+
+#endif

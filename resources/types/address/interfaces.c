@@ -1,0 +1,163 @@
+#include "resources/types/address/interfaces.h"
+
+#include <arpa/inet.h>
+#include <errno.h>
+#include <linux/filter.h>
+#include <linux/if.h>
+#include <linux/ip.h>
+#include <net/if_arp.h>
+#include <unistd.h>
+
+#include "resources/run/hold_address.h"
+#include "resources/types/address/lifetime.h"
+
+enum { DUMP_TRIES = 100 };
+
+/* ------------------------------------------------------------------- reading */
+
+static void take_link(const struct nlmsghdr *m, void *data)
+{
+    const struct ifinfomsg *link = (const void *)(m + 1);
+    const uint8_t *mac = netlink_find(m, sizeof *link, IFLA_ADDRESS, ETH_ALEN);
+    struct interface *ret = data;
+
+    *ret = (struct interface){
+        .up = (link->ifi_flags & IFF_UP) != 0,
+        .carrier = (link->ifi_flags & IFF_LOWER_UP) != 0,
+        .has_neighbours =
+            mac != NULL && link->ifi_type == ARPHRD_ETHER && (link->ifi_flags & IFF_NOARP) == 0,
+    };
+    if (mac != NULL)
+        memcpy(ret->mac, mac, ETH_ALEN);
+}
+
+int interface_get(uint32_t index, struct interface *ret)
+{
+    const struct ifinfomsg fixed = {.ifi_index = (int)index};
+    struct netlink_request request;
+
+    netlink_init(&request, RTM_GETLINK, 0, &fixed, sizeof fixed);
+    return netlink_ask(&request, take_link, ret);
+}
+
+static void take_address(const struct nlmsghdr *m, void *data)
+{
+    const struct ifaddrmsg *fixed = (const void *)(m + 1);
+    size_t len = fixed->ifa_family == AF_INET ? 4 : 16;
+    const struct ifa_cacheinfo *times =
+        netlink_find(m, sizeof *fixed, IFA_CACHEINFO, sizeof *times);
+    /* Where both are there, IFA_ADDRESS is the peer of a point-to-point link. */
+    const uint8_t *bytes = netlink_find(m, sizeof *fixed, IFA_LOCAL, len);
+
+    if (bytes == NULL)
+        bytes = netlink_find(m, sizeof *fixed, IFA_ADDRESS, len);
+    if (bytes == NULL || times == NULL)
+        return;
+    struct assigned one = {
+        .interface = fixed->ifa_index,
+        .prefix_len = fixed->ifa_prefixlen,
+        .lasting = times->ifa_valid > LIFETIME_S_MAX,
+        .secondary = fixed->ifa_family == AF_INET && (fixed->ifa_flags & IFA_F_SECONDARY) != 0,
+        .tentative = (fixed->ifa_flags & IFA_F_TENTATIVE) != 0,
+        .made_cs = times->cstamp,
+    };
+    memcpy(one.bytes, bytes, len);
+    bytes_append(data, &one, sizeof one);
+}
+
+int interfaces_list_addresses(uint8_t family, struct arena *a, struct assigned_list *ret)
+{
+    const struct ifaddrmsg fixed = {.ifa_family = family};
+    struct bytes found = BYTES_INIT;
+    struct netlink_request request;
+    int error = EINTR;
+
+    netlink_init(&request, RTM_GETADDR, NLM_F_DUMP, &fixed, sizeof fixed);
+    for (unsigned i = 0; error == EINTR && i < DUMP_TRIES; i++) {
+        bytes_clear(&found);
+        error = netlink_ask(&request, take_address, &found);
+    }
+    *ret = (struct assigned_list){.count = found.len / sizeof *ret->all};
+    if (found.len > 0)
+        ret->all = memcpy(arena_alloc(a, found.len), found.data, found.len);
+    bytes_release(&found);
+    return error;
+}
+
+bool assigned_contains(const struct assigned *own, const uint8_t *bytes)
+{
+    unsigned whole = own->prefix_len / 8, rest = own->prefix_len % 8;
+
+    return memcmp(own->bytes, bytes, whole) == 0 &&
+           (rest == 0 || (own->bytes[whole] ^ bytes[whole]) >> (8 - rest) == 0);
+}
+
+/* ------------------------------------------------------------------ changing */
+
+int interface_put_address(const struct hold *hold, uint32_t lifetime_s, bool with_route)
+{
+    bool is_v4 = hold->address.family == AF_INET;
+    /* IPv6 takes a deprecated address as the source of a connection only if it has no other. */
+    const struct ifa_cacheinfo times = {.ifa_prefered = is_v4 ? lifetime_s : 0,
+                                        .ifa_valid = lifetime_s};
+    uint32_t flags = (is_v4 ? 0 : IFA_F_NODAD) | (with_route ? 0 : IFA_F_NOPREFIXROUTE);
+    struct netlink_request request;
+
+    hold_address_request(hold, RTM_NEWADDR, NLM_F_CREATE | NLM_F_REPLACE, &request);
+    netlink_add(&request, IFA_CACHEINFO, &times, sizeof times);
+    netlink_add(&request, IFA_FLAGS, &flags, sizeof flags);
+    return netlink_ask(&request, NULL, NULL);
+}
+
+int interface_promote_secondaries(uint32_t index)
+{
+    const struct ifinfomsg fixed = {.ifi_index = (int)index};
+    const uint32_t on = 1;
+    struct netlink_request request;
+
+    netlink_init(&request, RTM_SETLINK, 0, &fixed, sizeof fixed);
+    struct rtattr *families = netlink_add(&request, IFLA_AF_SPEC, NULL, 0);
+    struct rtattr *ipv4 = netlink_add(&request, AF_INET, NULL, 0);
+    struct rtattr *settings = netlink_add(&request, IFLA_INET_CONF, NULL, 0);
+    netlink_add(&request, IPV4_DEVCONF_PROMOTE_SECONDARIES, &on, sizeof on);
+    netlink_end_nest(&request, settings);
+    netlink_end_nest(&request, ipv4);
+    netlink_end_nest(&request, families);
+    return netlink_ask(&request, NULL, NULL);
+}
+
+/* ------------------------------------------------------------------ watching */
+
+int interfaces_watch(uint8_t family)
+{
+    /* Leave RTM_NEWADDR out: each renewal would wake the drivers of all addresses. */
+    struct sock_filter steps[] = {
+        BPF_STMT(BPF_LD | BPF_H | BPF_ABS, offsetof(struct nlmsghdr, nlmsg_type)),
+        BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, htons(RTM_NEWADDR), 0, 1),
+        BPF_STMT(BPF_RET | BPF_K, 0),
+        BPF_STMT(BPF_RET | BPF_K, UINT32_MAX),
+    };
+    const struct sock_fprog filter = {sizeof steps / sizeof steps[0], steps};
+    const struct sockaddr_nl groups = {
+        .nl_family = AF_NETLINK,
+        .nl_groups = RTMGRP_LINK | (family == AF_INET ? RTMGRP_IPV4_IFADDR : RTMGRP_IPV6_IFADDR)};
+    int fd = socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC | SOCK_NONBLOCK, NETLINK_ROUTE);
+
+    if (fd < 0)
+        return -1;
+    setsockopt(fd, SOL_SOCKET, SO_ATTACH_FILTER, &filter, sizeof filter);
+    if (bind(fd, (const struct sockaddr *)&groups, sizeof groups) == 0)
+        return fd;
+    int error = errno;
+    close(fd);
+    errno = error;
+    return -1;
+}
+
+void interfaces_drain(int fd)
+{
+    char unread;
+
+    while (recv(fd, &unread, sizeof unread, 0) >= 0 || errno == ENOBUFS)
+        continue;
+}

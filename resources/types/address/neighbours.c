@@ -1,0 +1,223 @@
+#include "resources/types/address/neighbours.h"
+
+#include <errno.h>
+#include <ifaddrs.h>
+#include <netinet/icmp6.h>
+#include <netinet/if_ether.h>
+#include <netinet/ip6.h>
+#include <netpacket/packet.h>
+#include <poll.h>
+#include <unistd.h>
+
+#include <linux/filter.h>
+
+#include "base/clock.h"
+
+enum { PROBES = 3, HOPS_ON_LINK = 255 };
+
+/* A neighbour solicitation or advertisement. */
+struct discovery {
+    struct ip6_hdr ip;
+    struct nd_neighbor_advert message; /* A solicitation has the same layout. */
+    struct nd_opt_hdr option;          /* Only in advertisements, with `mac`. */
+    uint8_t mac[ETH_ALEN];
+};
+
+union packet {
+    struct ether_arp arp;
+    struct discovery discovery;
+};
+
+static bool is_v4(const struct neighbours *n)
+{
+    return n->hold->address.family == AF_INET;
+}
+
+static struct sockaddr_ll link_address(const struct neighbours *n)
+{
+    return (struct sockaddr_ll){.sll_family = AF_PACKET,
+                                .sll_protocol = htons(is_v4(n) ? ETH_P_ARP : ETH_P_IPV6),
+                                .sll_ifindex = (int)n->hold->address.interface,
+                                .sll_halen = ETH_ALEN};
+}
+
+/* Let only packets through that name the last four bytes of the address where an answer has them.
+ * On a busy network the others would fill the socket, and the answer would be lost. */
+static bool attach_filter(const struct neighbours *n)
+{
+    size_t at = is_v4(n) ? offsetof(struct ether_arp, arp_spa)
+                         : offsetof(struct discovery, message.nd_na_target) + 12;
+    uint32_t last;
+
+    memcpy(&last, n->hold->address.bytes + (is_v4(n) ? 0 : 12), sizeof last);
+    struct sock_filter steps[] = {
+        BPF_STMT(BPF_LD | BPF_W | BPF_ABS, (uint32_t)at),
+        BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, ntohl(last), 0, 1),
+        BPF_STMT(BPF_RET | BPF_K, sizeof(union packet)),
+        BPF_STMT(BPF_RET | BPF_K, 0),
+    };
+    const struct sock_fprog filter = {sizeof steps / sizeof steps[0], steps};
+
+    return setsockopt(n->fd, SOL_SOCKET, SO_ATTACH_FILTER, &filter, sizeof filter) == 0;
+}
+
+bool neighbours_open(struct neighbours *n)
+{
+    const struct sockaddr_ll own = link_address(n);
+
+    n->fd = socket(AF_PACKET, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+    if (n->fd < 0)
+        return false;
+    if (attach_filter(n) && bind(n->fd, (const struct sockaddr *)&own, sizeof own) == 0)
+        return true;
+    int error = errno;
+    close(n->fd);
+    n->fd = -1;
+    errno = error;
+    return false;
+}
+
+/* ------------------------------------------------------------------- sending */
+
+/* A probe has no sender address, so that no neighbour learns anything from it. */
+static bool send_arp(const struct neighbours *n, uint16_t operation, bool is_probe)
+{
+    struct ether_arp arp = {
+        .ea_hdr = {htons(ARPHRD_ETHER), htons(ETH_P_IP), ETH_ALEN, 4, htons(operation)}};
+    struct sockaddr_ll to = link_address(n);
+
+    memset(to.sll_addr, 0xff, ETH_ALEN);
+    memcpy(arp.arp_sha, n->mac, ETH_ALEN);
+    memcpy(arp.arp_tpa, n->hold->address.bytes, 4);
+    if (!is_probe)
+        memcpy(arp.arp_spa, n->hold->address.bytes, 4);
+    if (operation == ARPOP_REPLY)
+        memcpy(arp.arp_tha, n->mac, ETH_ALEN);
+    return sendto(n->fd, &arp, sizeof arp, 0, (const struct sockaddr *)&to, sizeof to) > 0;
+}
+
+/* The sum covers both addresses, length and protocol, and the message (RFC 8200, 8.1). */
+static uint16_t checksum(const struct discovery *p, size_t len)
+{
+    const uint8_t *bytes = (const uint8_t *)p;
+    size_t sum = len - sizeof p->ip + IPPROTO_ICMPV6;
+
+    for (size_t at = offsetof(struct ip6_hdr, ip6_src); at < len; at += 2)
+        sum += (size_t)bytes[at] << 8 | bytes[at + 1];
+    while (sum > UINT16_MAX)
+        sum = (sum & UINT16_MAX) + (sum >> 16);
+    return htons((uint16_t)~sum);
+}
+
+/* A solicitation goes from no address to the group of those that may have the address. An
+ * advertisement goes from the address to all nodes. */
+static bool send_discovery(const struct neighbours *n, uint8_t type)
+{
+    const uint8_t *address = n->hold->address.bytes;
+    size_t len =
+        type == ND_NEIGHBOR_ADVERT ? sizeof(struct discovery) : offsetof(struct discovery, option);
+    struct discovery p = {.ip = {.ip6_dst.s6_addr = {0xff, 0x02, [15] = 1}},
+                          .option = {ND_OPT_TARGET_LINKADDR, 1}};
+    struct sockaddr_ll to = link_address(n);
+
+    p.ip.ip6_flow = htonl(6u << 28);
+    p.ip.ip6_plen = htons((uint16_t)(len - sizeof p.ip));
+    p.ip.ip6_nxt = IPPROTO_ICMPV6;
+    p.ip.ip6_hlim = HOPS_ON_LINK;
+    p.message.nd_na_type = type;
+    memcpy(&p.message.nd_na_target, address, 16);
+    if (type == ND_NEIGHBOR_ADVERT) {
+        memcpy(&p.ip.ip6_src, address, 16);
+        p.message.nd_na_flags_reserved = ND_NA_FLAG_OVERRIDE;
+        memcpy(p.mac, n->mac, ETH_ALEN);
+    } else {
+        p.ip.ip6_dst.s6_addr[11] = 1;
+        p.ip.ip6_dst.s6_addr[12] = 0xff;
+        memcpy(p.ip.ip6_dst.s6_addr + 13, address + 13, 3);
+    }
+    p.message.nd_na_cksum = checksum(&p, len);
+    to.sll_addr[0] = to.sll_addr[1] = 0x33;
+    memcpy(to.sll_addr + 2, p.ip.ip6_dst.s6_addr + 12, 4);
+    return sendto(n->fd, &p, len, 0, (const struct sockaddr *)&to, sizeof to) > 0;
+}
+
+void neighbours_announce(const struct neighbours *n)
+{
+    if (is_v4(n)) { /* Some devices learn only from requests, others only from replies. */
+        send_arp(n, ARPOP_REQUEST, false);
+        send_arp(n, ARPOP_REPLY, false);
+    } else {
+        send_discovery(n, ND_NEIGHBOR_ADVERT);
+    }
+}
+
+/* ------------------------------------------------------------------- probing */
+
+/* Linux answers for an address on all its interfaces, and two of them may be on one network. */
+static bool is_of_this_machine(const uint8_t *mac)
+{
+    struct ifaddrs *all;
+    bool found = false;
+
+    if (getifaddrs(&all) != 0)
+        return false;
+    for (const struct ifaddrs *one = all; one != NULL; one = one->ifa_next) {
+        const struct sockaddr_ll *link = (const void *)one->ifa_addr;
+
+        found |= link != NULL && link->sll_family == AF_PACKET &&
+                 memcmp(link->sll_addr, mac, ETH_ALEN) == 0;
+    }
+    freeifaddrs(all);
+    return found;
+}
+
+static bool claims_address(const struct neighbours *n, const union packet *p, size_t len)
+{
+    const uint8_t *address = n->hold->address.bytes;
+
+    if (is_v4(n))
+        return len >= sizeof p->arp && memcmp(p->arp.arp_spa, address, 4) == 0;
+    return len >= offsetof(struct discovery, option) && p->discovery.ip.ip6_nxt == IPPROTO_ICMPV6 &&
+           p->discovery.ip.ip6_hlim == HOPS_ON_LINK &&
+           p->discovery.message.nd_na_type == ND_NEIGHBOR_ADVERT &&
+           memcmp(&p->discovery.message.nd_na_target, address, 16) == 0;
+}
+
+/* Read what has come; return whether another machine has claimed the address in it. */
+static bool hear_claim(const struct neighbours *n, uint8_t ret_mac[ETH_ALEN])
+{
+    struct sockaddr_ll from = {0};
+    socklen_t from_len = sizeof from;
+    union packet p;
+    ssize_t len;
+
+    while ((len = recvfrom(n->fd, &p, sizeof p, 0, (struct sockaddr *)&from, &from_len)) >= 0) {
+        /* PACKET_OTHERHOST: it may belong to a VLAN, where the address means something else. */
+        if (from.sll_pkttype != PACKET_OTHERHOST && claims_address(n, &p, (size_t)len) &&
+            !is_of_this_machine(from.sll_addr)) {
+            memcpy(ret_mac, from.sll_addr, ETH_ALEN);
+            return true;
+        }
+    }
+    return false;
+}
+
+int neighbours_probe(const struct neighbours *n, uint32_t ms, uint8_t ret_mac[ETH_ALEN])
+{
+    struct pollfd answer = {.fd = n->fd, .events = POLLIN};
+    char unread;
+
+    while (recv(n->fd, &unread, sizeof unread, 0) >= 0) /* Answers to earlier probes. */
+        continue;
+    for (unsigned i = 0; i < PROBES; i++) {
+        if (!(is_v4(n) ? send_arp(n, ARPOP_REQUEST, true) : send_discovery(n, ND_NEIGHBOR_SOLICIT)))
+            return errno;
+        uint64_t now_ms = clock_boot_ms(), end_ms = now_ms + (ms + PROBES - 1) / PROBES;
+        for (; now_ms < end_ms; now_ms = clock_boot_ms()) {
+            poll(&answer, 1, (int)(end_ms - now_ms));
+            if (hear_claim(n, ret_mac))
+                return EADDRINUSE;
+        }
+    }
+    return 0;
+}

@@ -1,0 +1,27 @@
+/* Asks the other machines on an Ethernet whether they have an address, and tells them that this one
+ * has it: by ARP (RFC 5227) or by neighbour discovery (RFC 4861, 4862).
+ *
+ * The kernel's own check is of no use here: it has none for IPv4, and that for IPv6 takes more than
+ * a second and tells nobody which machine has answered. */
+#ifndef HOLDFAST_RESOURCES_ADDRESS_NEIGHBOURS_H
+#define HOLDFAST_RESOURCES_ADDRESS_NEIGHBOURS_H
+
+#include <net/ethernet.h>
+
+#include "resources/run/holds.h"
+
+struct neighbours {
+    int fd;                  /* A packet socket. Closing it takes the kernel some 10 ms. */
+    const struct hold *hold; /* The address; borrowed. */
+    uint8_t mac[ETH_ALEN];   /* Of the address's interface. */
+};
+
+/* Open `n->fd`; the caller has set the other members, and closes it. False with errno. */
+bool neighbours_open(struct neighbours *n);
+/* Ask three times within `ms`. Returns EADDRINUSE as soon as another machine answers, with its
+ * hardware address in `ret_mac`; 0 if none has; another errno if nobody could be asked. */
+int neighbours_probe(const struct neighbours *n, uint32_t ms, uint8_t ret_mac[ETH_ALEN]);
+/* Tell all neighbours once where the address is now. */
+void neighbours_announce(const struct neighbours *n);
+
+#endif

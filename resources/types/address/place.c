@@ -1,0 +1,210 @@
+#include "resources/types/address/place.h"
+
+#include <arpa/inet.h>
+#include <errno.h>
+#include <net/if.h>
+#include <stdlib.h>
+
+#include "base/error.h"
+#include "resources/run/hold_address.h"
+
+#define misconfigured(...) \
+    driver_say(DRIVER_NOWHERE, ERROR_CLUSTER_RESOURCE_CONFIGURATION_ERROR, __VA_ARGS__)
+
+/* ---------------------------------------------------------------- properties */
+
+/* Read "24" or "255.255.255.0". Returns 0 if the text is no prefix length for the address. */
+static uint8_t read_prefix_len(const char *text, const struct hold *hold)
+{
+    size_t digits = strspn(text, "0123456789");
+    uint32_t mask;
+
+    if (digits > 0 && digits <= 3 && text[digits] == '\0') {
+        unsigned long len = strtoul(text, NULL, 10);
+
+        return len <= 8 * hold_address_len(hold) ? (uint8_t)len : 0;
+    }
+    if (hold->address.family != AF_INET || inet_pton(AF_INET, text, &mask) != 1)
+        return 0;
+    uint32_t host_bits = ~ntohl(mask);
+    return (host_bits & (host_bits + 1)) == 0 ? (uint8_t)__builtin_popcount(mask) : 0;
+}
+
+static bool is_unicast(const struct hold *hold)
+{
+    const uint8_t *bytes = hold->address.bytes;
+    struct in6_addr v6;
+
+    if (hold->address.family == AF_INET)
+        return bytes[0] != 0 && bytes[0] != IN_LOOPBACKNET && bytes[0] < 224;
+    memcpy(&v6, bytes, sizeof v6);
+    return !IN6_IS_ADDR_UNSPECIFIED(&v6) && !IN6_IS_ADDR_LOOPBACK(&v6) &&
+           !IN6_IS_ADDR_MULTICAST(&v6) && !IN6_IS_ADDR_V4MAPPED(&v6);
+}
+
+/* Return whether the address names its IPv4 subnet as a whole, or is its broadcast address. */
+static bool is_edge_of_subnet(const struct hold *hold)
+{
+    uint32_t address;
+
+    if (hold->address.family != AF_INET || hold->address.prefix_len > 30)
+        return false;
+    memcpy(&address, hold->address.bytes, sizeof address);
+    uint32_t host_bits = UINT32_MAX >> hold->address.prefix_len, host = ntohl(address) & host_bits;
+    return host == 0 || host == host_bits;
+}
+
+/* Leaves the prefix length at 0 if the properties give none. */
+static enum driver_outcome read_address(struct driver *d, struct hold *hold)
+{
+    const char *text = driver_text(d, "Address"), *mask = driver_text(d, "SubnetMask");
+    const char *slash = strchrnul(text, '/');
+    const char *alone = arena_strndup(&d->call, text, (size_t)(slash - text));
+
+    hold->address.family = strchr(alone, ':') != NULL ? AF_INET6 : AF_INET;
+    if (inet_pton(hold->address.family, alone, hold->address.bytes) != 1 || !is_unicast(hold) ||
+        (*slash != '\0' && (hold->address.prefix_len = read_prefix_len(slash + 1, hold)) == 0))
+        return misconfigured("Address %s is no address that a machine can have: give one such as "
+                             "10.0.0.80/24 or 2001:db8::80/64",
+                             text);
+    if (mask[0] == '\0')
+        return DRIVER_DONE;
+    uint8_t len = read_prefix_len(mask, hold);
+    if (len == 0 || (*slash != '\0' && len != hold->address.prefix_len))
+        return misconfigured("SubnetMask %s does not fit Address %s: give one such as "
+                             "255.255.255.0 or 24, or none",
+                             mask, text);
+    hold->address.prefix_len = len;
+    return DRIVER_DONE;
+}
+
+/* ------------------------------------------------- the machine's addresses */
+
+static bool is_same(const struct assigned *one, const struct hold *hold)
+{
+    return memcmp(one->bytes, hold->address.bytes, sizeof one->bytes) == 0;
+}
+
+/* Return whether `one` is another, lasting address whose subnet contains the held one, on the held
+ * one's interface if that is known. */
+static bool surrounds(const struct assigned *one, const struct hold *hold)
+{
+    return one->lasting && !is_same(one, hold) && assigned_contains(one, hold->address.bytes) &&
+           (hold->address.interface == 0 || one->interface == hold->address.interface);
+}
+
+const struct assigned *place_find(const struct assigned_list *list, const struct hold *hold)
+{
+    for (size_t i = 0; i < list->count; i++)
+        if (is_same(&list->all[i], hold) && list->all[i].interface == hold->address.interface &&
+            list->all[i].prefix_len == hold->address.prefix_len)
+            return &list->all[i];
+    return NULL;
+}
+
+bool place_has_route(const struct assigned_list *list, const struct hold *hold)
+{
+    for (size_t i = 0; i < list->count; i++)
+        if (surrounds(&list->all[i], hold) && list->all[i].prefix_len <= hold->address.prefix_len)
+            return true;
+    return false;
+}
+
+bool place_has_primary(const struct assigned_list *list, const struct hold *hold)
+{
+    for (size_t i = 0; i < list->count; i++)
+        if (surrounds(&list->all[i], hold) && !list->all[i].secondary &&
+            list->all[i].prefix_len == hold->address.prefix_len)
+            return true;
+    return false;
+}
+
+/* Return whether `found`, the address of `hold`, is the machine's own way into its subnet: it
+ * lasts, and no older address of its interface leads there. */
+static bool is_machines_own(const struct assigned_list *list, const struct assigned *found,
+                            const struct hold *hold)
+{
+    if (!found->lasting || found->secondary)
+        return false;
+    for (size_t i = 0; i < list->count; i++) {
+        const struct assigned *one = &list->all[i];
+
+        if (surrounds(one, hold) && one->interface == found->interface && !one->secondary &&
+            one->made_cs < found->made_cs)
+            return false;
+    }
+    return true;
+}
+
+/* Find the narrowest subnet of the machine that contains the held address; NULL if none does. */
+static const struct assigned *find_subnet(const struct assigned_list *list, const struct hold *hold)
+{
+    const struct assigned *best = NULL;
+
+    for (size_t i = 0; i < list->count; i++)
+        if (surrounds(&list->all[i], hold) &&
+            (best == NULL || list->all[i].prefix_len > best->prefix_len))
+            best = &list->all[i];
+    return best;
+}
+
+/* Refuse an address that the machine has already and that cannot be taken over. */
+static enum driver_outcome check_found(struct driver *d, const struct assigned_list *list,
+                                       const struct hold *hold)
+{
+    for (size_t i = 0; i < list->count; i++) {
+        const struct assigned *one = &list->all[i];
+        char name[IF_NAMESIZE] = "?";
+
+        if (!is_same(one, hold))
+            continue;
+        if_indextoname(one->interface, name);
+        if (is_machines_own(list, one, hold))
+            return driver_say(DRIVER_NOT_HERE, ERROR_ADDRESS_IN_USE,
+                              "%s is this machine's own address on %s, and moving it would cut the "
+                              "machine off: choose an address that no machine has",
+                              driver_text(d, "Address"), name);
+        if (hold->address.interface != 0 && one != place_find(list, hold))
+            return driver_say(DRIVER_NOT_HERE, ERROR_ADDRESS_IN_USE,
+                              "this machine has %s already, but on %s with prefix length %u: "
+                              "remove it there (ip address del), or give Interface and SubnetMask",
+                              driver_text(d, "Address"), name, one->prefix_len);
+    }
+    return DRIVER_DONE;
+}
+
+enum driver_outcome place_choose(struct driver *d, struct hold *ret)
+{
+    const char *name = driver_text(d, "Interface"), *text = driver_text(d, "Address");
+    struct assigned_list list;
+    enum driver_outcome outcome;
+
+    memset(ret, 0, sizeof *ret);
+    ret->kind = HOLD_ADDRESS;
+    if ((outcome = read_address(d, ret)) != DRIVER_DONE)
+        return outcome;
+    if (name[0] != '\0' && (ret->address.interface = if_nametoindex(name)) == 0)
+        return driver_say(DRIVER_NOT_HERE, ERROR_CLUSTER_NETINTERFACE_NOT_FOUND,
+                          "this node has no interface %s: correct Interface, or leave it empty",
+                          name);
+    int error = interfaces_list_addresses(ret->address.family, &d->call, &list);
+    if (error != 0)
+        return driver_fail(error_from_errno(error), "cannot list addresses: %s", strerror(error));
+    const struct assigned *subnet = find_subnet(&list, ret);
+    if (subnet != NULL)
+        ret->address.interface = subnet->interface;
+    if (subnet != NULL && ret->address.prefix_len == 0)
+        ret->address.prefix_len = subnet->prefix_len;
+    if ((outcome = check_found(d, &list, ret)) != DRIVER_DONE)
+        return outcome;
+    if (ret->address.interface == 0 || ret->address.prefix_len == 0)
+        return driver_say(DRIVER_NOT_HERE, ERROR_CLUSTER_NETWORK_NOT_FOUND_FOR_IP,
+                          "%s is in no subnet of %s: correct Address, or give both Interface and a "
+                          "prefix length",
+                          text, name[0] != '\0' ? name : "this node");
+    if (is_edge_of_subnet(ret))
+        return misconfigured("%s is the first or last address of its subnet, which no machine can "
+                             "have: choose another one",
+                             text);
+    return DRIVER_DONE;
+}

@@ -1,0 +1,32 @@
+/* Describes the type "IP Address". */
+#include "resources/types/address/lifetime.h"
+#include "resources/types/describe.h"
+
+static const struct type_property properties[] = {
+    TEXT("Address", "", "IPv4 or IPv6 address, with or without a prefix length: 10.0.0.80/24",
+         .required = true),
+    TEXT("SubnetMask", "",
+         "255.255.255.0 or 24, if Address has no prefix length; empty: that of the node's subnet"),
+    TEXT("Interface", "", "network interface; empty: the one whose subnet contains the address"),
+    NUMBER("ProbeTime", 100, 60000,
+           "how long no other machine may answer for the address before it is used; 0: no check",
+           MS),
+    NUMBER("ConflictTimeout", 5000, 600000,
+           "how long to wait for another machine to give the address up", MS),
+    NUMBER("Announcements", 5, 12,
+           "how often the neighbours are told: at once, then after pauses that double from 250 ms"),
+    NUMBER("Lifetime", 3, LIFETIME_S_MAX,
+           "the kernel removes the address when Holdfast has not renewed it for this long",
+           .measure = {.unit = UNIT_S}, .min = 2),
+};
+
+const struct type address_type = {
+    .name = "IP Address",
+    .alias = "address",
+    .description = "an IPv4 or IPv6 address that moves with its group",
+    .looks_alive_ms = 5000,
+    .is_alive_ms = 60000,
+    .properties = properties,
+    .property_count = COUNT(properties),
+    .driver = "address",
+};

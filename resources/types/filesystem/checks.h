@@ -1,0 +1,12 @@
+/* The checks of a mounted "File System". Each returns DRIVER_DONE, or says what is wrong. */
+#ifndef HOLDFAST_RESOURCES_FILESYSTEM_CHECKS_H
+#define HOLDFAST_RESOURCES_FILESYSTEM_CHECKS_H
+
+#include "resources/driver/driver.h"
+
+/* Check in the table of mounts that it is mounted, and writable unless Options say "ro". */
+enum driver_outcome check_mounted(struct driver *d, const struct hold *hold);
+/* Read from the device and the file system, and write to it, past all caches. Blocks. */
+enum driver_outcome check_working(struct driver *d, const struct hold *hold);
+
+#endif

@@ -1,0 +1,12 @@
+/* Finds, checks and makes the Directory of a "File System". */
+#ifndef HOLDFAST_RESOURCES_FILESYSTEM_DIRECTORY_H
+#define HOLDFAST_RESOURCES_FILESYSTEM_DIRECTORY_H
+
+#include "resources/driver/driver.h"
+
+/* Get the canonical path of Directory, which lives as long as the call, and make the folder if it
+ * is missing. Refuses a folder that the machine or Holdfast needs: ending its users would end the
+ * machine, and Holdfast's own files would keep it busy. */
+enum driver_outcome directory_prepare(struct driver *d, const char **ret);
+
+#endif

@@ -1,0 +1,336 @@
+/* The driver of "File System". The guardian ends its hold as resources/run/hold_mount.h says.
+ *
+ * Invariant: the hold stands from before fsck until the guardian drops it; offline() does not
+ * drop it. A mount(2) of a killed driver may still be under way, and may succeed
+ * after the next driver has found nothing mounted. The guardian looks only when all processes below
+ * it are gone.
+ *
+ * Invariant: a hold is taken only on a device that is unused, or mounted at Directory and nowhere
+ * else. So ending it never shuts down or unmounts a file system that was somebody else's. */
+#include <errno.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <poll.h>
+#include <signal.h>
+#include <sys/epoll.h>
+#include <unistd.h>
+
+#include "base/clock.h"
+#include "base/error.h"
+#include "resources/driver/claim.h"
+#include "resources/run/hold_mount.h"
+#include "resources/types/filesystem/checks.h"
+#include "resources/types/filesystem/directory.h"
+#include "resources/types/filesystem/kinds.h"
+#include "resources/types/filesystem/mounting.h"
+
+enum {
+    PAUSE_MS = 10,
+    PAUSE_MS_MAX = 200,
+    CLAIM_WAIT_MS = 1000,    /* Programs such as udev's claim a device for a moment. */
+    RELEASE_WAIT_MS = 10000, /* For killed users to end, and for the kernel to let go. */
+};
+
+/* A process is the driver of one resource, so these are the state of the process. */
+static struct hold hold;
+static int changes = -1; /* Readable when the table of mounts has changed. */
+
+/* ------------------------------------------------------------------ watching */
+
+static enum driver_outcome claim(struct driver *d, const char *name, const char *property)
+{
+    if (claim_take(name))
+        return DRIVER_DONE;
+    if (errno != EWOULDBLOCK)
+        return driver_fail(error_from_errno(errno), "cannot claim its %s: %s", property,
+                           strerror(errno));
+    return driver_fail(ERROR_BUSY, "another resource has %s on this node: give each its own %s",
+                       driver_text(d, property), property);
+}
+
+static enum driver_outcome claim_both(struct driver *d, const char *point, uint64_t device)
+{
+    enum driver_outcome outcome = claim(d, arena_printf(&d->call, "mount %s", point), "Directory");
+
+    if (outcome != DRIVER_DONE || device == 0)
+        return outcome;
+    return claim(d, arena_printf(&d->call, "device %" PRIu64, device), "Device");
+}
+
+/* mountinfo reports a change as POLLPRI; the epoll descriptor turns that into POLLIN. If it cannot
+ * be made, the cheap check still notices an unmount. */
+static enum driver_outcome begin_watching(struct driver *d)
+{
+    struct epoll_event event = {.events = EPOLLPRI};
+    int mounts = open("/proc/self/mountinfo", O_RDONLY | O_CLOEXEC);
+
+    changes = epoll_create1(EPOLL_CLOEXEC);
+    if (epoll_ctl(changes, EPOLL_CTL_ADD, mounts, &event) == 0)
+        driver_watch(changes);
+    return check_mounted(d, &hold);
+}
+
+static enum driver_outcome filesystem_wake(struct driver *d)
+{
+    struct epoll_event event;
+
+    epoll_wait(changes, &event, 1, 0);
+    return check_mounted(d, &hold);
+}
+
+static enum driver_outcome filesystem_check(struct driver *d, bool thorough)
+{
+    enum driver_outcome outcome = check_mounted(d, &hold);
+
+    return outcome == DRIVER_DONE && thorough ? check_working(d, &hold) : outcome;
+}
+
+static enum driver_outcome filesystem_find(struct driver *d)
+{
+    if (!holds_find(d->holds, HOLD_MOUNT, &hold))
+        return driver_fail(ERROR_RESOURCE_FAILED, "the hold on its mount is gone");
+    enum driver_outcome outcome = claim_both(d, hold.path, hold.mount.device);
+    return outcome == DRIVER_DONE ? begin_watching(d) : outcome;
+}
+
+/* ------------------------------------------------------------------ stopping */
+
+/* Write what is in memory while the file system is still mounted, where the guardian can shut it
+ * down if the lease ends. The unmount would write it out of the guardian's reach. */
+static void flush(void)
+{
+    int fd = hold.mount.device != 0 ? open(hold.path, O_RDONLY | O_DIRECTORY | O_CLOEXEC) : -1;
+
+    if (fd >= 0) {
+        syncfs(fd);
+        close(fd);
+    }
+}
+
+static void pause_longer(int *pause_ms)
+{
+    poll(NULL, 0, *pause_ms);
+    *pause_ms += *pause_ms < PAUSE_MS_MAX ? *pause_ms / 4 : 0;
+}
+
+static enum driver_outcome say_busy(struct driver *d, const struct mount_users *users)
+{
+    const char *why = "the kernel uses it, as for a loop device, a swap file, an NFS export or a "
+                      "mount namespace that cannot be reached";
+
+    if (users->spared != 0)
+        why = arena_printf(&d->call, "process %d uses it, which belongs to systemd or Holdfast",
+                           (int)users->spared);
+    else if (users->one != 0)
+        why = arena_printf(&d->call, "process %d uses it, and hangs in the kernel", (int)users->one);
+    return driver_fail(ERROR_BUSY, "%s cannot be unmounted: %s; end that use, or reboot the node",
+                       hold.path, why);
+}
+
+/* End the users, with SIGKILL after `grace_ms`, and unmount. */
+static enum driver_outcome release(struct driver *d, uint32_t grace_ms)
+{
+    struct mount_users users = hold_mount_signal_users(&hold, SIGTERM);
+    uint64_t end_ms = clock_boot_ms() + grace_ms;
+    int pause_ms = PAUSE_MS;
+
+    if (users.count > 0) {
+        driver_progress(grace_ms, "processes that use %s, such as %d", hold.path, (int)users.one);
+        driver_log("sent SIGTERM to the processes that use %s: %zu, such as %d", hold.path,
+                   users.count, (int)users.one);
+    }
+    while (users.count > 0 && clock_boot_ms() < end_ms) {
+        pause_longer(&pause_ms);
+        users = hold_mount_signal_users(&hold, 0);
+    }
+    driver_progress(UNLIMITED_MS, "the unmount of %s", hold.path);
+    if (users.count > 0)
+        users = hold_mount_signal_users(&hold, SIGKILL);
+    flush();
+    end_ms = clock_boot_ms() + RELEASE_WAIT_MS;
+    for (pause_ms = PAUSE_MS; users.count > 0 || !hold_mount_unmount(&hold);) {
+        if (clock_boot_ms() >= end_ms) {
+            flush(); /* The guardian shuts it down next. */
+            return say_busy(d, &users);
+        }
+        pause_longer(&pause_ms);
+        users = hold_mount_signal_users(&hold, SIGKILL);
+    }
+    return DRIVER_DONE;
+}
+
+static enum driver_outcome filesystem_offline(struct driver *d)
+{
+    if (!holds_find(d->holds, HOLD_MOUNT, &hold))
+        return DRIVER_DONE; /* Nothing was begun. */
+    return release(d, type_get_dword(d->type, d->newest, "StopTimeout"));
+}
+
+/* ------------------------------------------------------------------ starting */
+
+/* Refuse if the source is mounted elsewhere, or if other mounts are in the way. */
+static enum driver_outcome check_others(struct driver *d, const struct mount_table *mounts,
+                                        const struct source *s, const char *point)
+{
+    const struct mount_entry *found = mount_table_at(mounts, point);
+
+    if (found != NULL && !source_is_mounted_as(s, found))
+        return driver_say(DRIVER_NOT_HERE, ERROR_BUSY,
+                          "%s is mounted at %s already: unmount it, or choose another Directory",
+                          found->source, point);
+    for (size_t i = 0; i < mounts->count; i++) {
+        const struct mount_entry *m = &mounts->entries[i];
+        bool is_within = path_is_within(m->point, point);
+
+        /* No other node may try: it would mount the device a second time. */
+        if (!is_within && mount_is_of(m, s->device))
+            return driver_say(DRIVER_NOWHERE, ERROR_BUSY,
+                              "%s is mounted at %s on this node: unmount it, and take it out of "
+                              "/etc/fstab",
+                              driver_text(d, "Device"), m->point);
+        if (is_within && m != found && (found == NULL || strcmp(m->point, point) == 0))
+            return driver_say(DRIVER_NOT_HERE, ERROR_BUSY,
+                              "the mount at %s would be hidden: unmount it, or have its resource "
+                              "depend on this one",
+                              m->point);
+    }
+    return DRIVER_DONE;
+}
+
+/* Fill in `hold`. */
+static enum driver_outcome describe_hold(const struct source *s, const char *point)
+{
+    uint32_t flags = 0;
+
+    if (s->device != 0 && kind_shuts_down(s->type))
+        flags |= HOLD_MOUNT_SHUTS_DOWN;
+    if (s->is_image)
+        flags |= HOLD_MOUNT_LOOP;
+    if (!s->is_bind && kind_is_network(s->type, s->name))
+        flags |= HOLD_MOUNT_NETWORK;
+    if (hold_mount_init(&hold, point, s->device != 0 ? s->name : NULL, flags))
+        return DRIVER_DONE;
+    return driver_fail(error_from_errno(errno), "cannot hold %s: %s", point, strerror(errno));
+}
+
+static enum driver_outcome take_hold(struct driver *d, const struct source *s, const char *point)
+{
+    enum driver_outcome outcome = describe_hold(s, point);
+
+    if (outcome != DRIVER_DONE || holds_take(d->holds, &hold))
+        return outcome;
+    return driver_fail(error_from_errno(errno), "cannot note its hold: %s", strerror(errno));
+}
+
+/* Return whether the device of `hold` is free, or becomes so within `ms`. */
+static bool becomes_free(uint32_t ms)
+{
+    uint64_t end_ms = clock_boot_ms() + ms;
+
+    for (int pause_ms = PAUSE_MS; hold_mount_is_claimed(&hold); pause_longer(&pause_ms))
+        if (clock_boot_ms() >= end_ms)
+            return false;
+    return true;
+}
+
+static enum driver_outcome mount_anew(struct driver *d, struct source *s, const char *point)
+{
+    enum driver_outcome outcome = describe_hold(s, point);
+
+    if (outcome == DRIVER_DONE && !becomes_free(CLAIM_WAIT_MS))
+        return driver_say(DRIVER_NOWHERE, ERROR_BUSY,
+                          "%s is in use on this node, as by a container, a lazy unmount, fsck, LVM "
+                          "or multipath: end that use, or correct Device",
+                          driver_text(d, "Device"));
+    if (outcome == DRIVER_DONE && s->device != 0)
+        outcome = source_probe(d, s);
+    if (outcome == DRIVER_DONE)
+        outcome = take_hold(d, s, point);
+    if (outcome == DRIVER_DONE && s->device != 0)
+        outcome = mounting_fsck(d, s);
+    return outcome == DRIVER_DONE ? mounting_mount(d, s, point) : outcome;
+}
+
+static enum driver_outcome take_over(struct driver *d, struct source *s,
+                                     const struct mount_entry *found)
+{
+    if (found->read_only && !list_has(driver_text(d, "Options"), "ro"))
+        return driver_say(DRIVER_NOWHERE, ERROR_BUSY,
+                          "%s is mounted at %s already, but read-only: unmount it",
+                          driver_text(d, "Device"), found->point);
+    /* The TerminateBudget was chosen for Type. */
+    if (s->device != 0 && kind_shuts_down(s->type) && !kind_shuts_down(found->type))
+        return driver_say(DRIVER_NOWHERE, ERROR_BUSY,
+                          "%s is mounted at %s already, but as %s: unmount it, or correct Type",
+                          driver_text(d, "Device"), found->point, found->type);
+    if (s->device != 0)
+        s->type = found->type;
+    return take_hold(d, s, found->point);
+}
+
+/* Wait until the fsck or mount of a former driver has either ended or succeeded. */
+static void wait_for_former(struct driver *d)
+{
+    struct mount_table mounts;
+    bool mounted = false;
+
+    driver_progress(UNLIMITED_MS, "the fsck or mount of a former driver");
+    while (!mounted && !becomes_free(PAUSE_MS_MAX)) {
+        struct arena a = {0};
+
+        mounted = mount_table_read(AT_FDCWD, "/proc/self/mountinfo", &a, &mounts) &&
+                  mount_table_find(&mounts, &hold) != NULL;
+        arena_release(&a);
+    }
+    /* An image gets another loop device now, and find() must not come upon the old hold. */
+    if (!mounted && (hold.mount.flags & HOLD_MOUNT_LOOP) != 0)
+        holds_drop(d->holds, HOLD_MOUNT);
+}
+
+static enum driver_outcome filesystem_online(struct driver *d)
+{
+    struct source s = {.loop = -1};
+    const struct mount_entry *found = NULL;
+    struct mount_table mounts;
+    const char *point = NULL;
+    enum driver_outcome outcome;
+
+    if (holds_find(d->holds, HOLD_MOUNT, &hold))
+        wait_for_former(d);
+    driver_progress(UNLIMITED_MS, "%s to answer", driver_text(d, "Device"));
+    if ((outcome = directory_prepare(d, &point)) != DRIVER_DONE)
+        return outcome;
+    if (geteuid() != 0)
+        return driver_say(DRIVER_NOT_HERE, ERROR_ACCESS_DENIED,
+                          "only root can mount: holdfastd must run as root");
+    if (!mount_table_read(AT_FDCWD, "/proc/self/mountinfo", &d->call, &mounts))
+        return driver_fail(error_from_errno(errno), "cannot list the mounts: %s", strerror(errno));
+    outcome = source_find(d, &mounts, &s);
+    if (outcome == DRIVER_DONE)
+        outcome = claim_both(d, point, s.device);
+    if (outcome == DRIVER_DONE)
+        outcome = check_others(d, &mounts, &s, point);
+    if (outcome == DRIVER_DONE) {
+        found = mount_table_at(&mounts, point);
+        outcome = found != NULL ? take_over(d, &s, found) : mount_anew(d, &s, point);
+    }
+    if (s.loop >= 0)
+        close(s.loop);
+    if (outcome != DRIVER_DONE || (outcome = begin_watching(d)) != DRIVER_DONE)
+        return outcome;
+    return driver_say(DRIVER_DONE, 0, "%s%s at %s", found != NULL ? "taken over: " : "", s.name,
+                      point);
+}
+
+int main(int argc, char **argv)
+{
+    static const struct driver_ops ops = {
+        .online = filesystem_online,
+        .find = filesystem_find,
+        .offline = filesystem_offline,
+        .check = filesystem_check,
+        .wake = filesystem_wake,
+    };
+
+    return driver_main(argc, argv, &ops);
+}

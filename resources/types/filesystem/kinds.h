@@ -1,0 +1,55 @@
+/* What the type "File System" knows of the kinds of file systems, by their names for mount(8).
+ * Inline, because the description (type.c) is linked without the driver. */
+#ifndef HOLDFAST_RESOURCES_FILESYSTEM_KINDS_H
+#define HOLDFAST_RESOURCES_FILESYSTEM_KINDS_H
+
+#include <stdbool.h>
+#include <string.h>
+
+/* Return whether `word` is one of the words of `list`, which commas separate. */
+static inline bool list_has(const char *list, const char *word)
+{
+    for (size_t len; *list != '\0'; list += len + (list[len] == ',')) {
+        len = strcspn(list, ",");
+        if (len == strlen(word) && strncmp(list, word, len) == 0)
+            return true;
+    }
+    return false;
+}
+
+/* Return whether the kernel can stop such a file system at once, as a power cut would. */
+static inline bool kind_shuts_down(const char *type)
+{
+    return list_has("ext4,xfs,f2fs", type);
+}
+
+/* Return whether such a file system wants `fsck -p` before it is mounted. The others recover when
+ * they are mounted, and their fsck is for an administrator. */
+static inline bool kind_wants_fsck(const char *type)
+{
+    return list_has("ext2,ext3,ext4,vfat,exfat,jfs", type);
+}
+
+/* Return whether a server keeps the file system whole, however many machines mount it. Without a
+ * type, mount(8) takes HOST:/PATH for NFS and //HOST/SHARE for SMB. */
+static inline bool kind_is_network(const char *type, const char *device)
+{
+    if (type[0] != '\0')
+        return list_has("nfs,nfs4,cifs,smb3,ceph,glusterfs,lustre,9p,virtiofs,fuse.sshfs", type);
+    return strncmp(device, "//", 2) == 0 || (device[0] != '/' && strstr(device, ":/") != NULL);
+}
+
+static inline bool options_bind(const char *options)
+{
+    return list_has(options, "bind") || list_has(options, "rbind");
+}
+
+/* Return whether `device` names a block device by LABEL=, UUID=, PARTLABEL= or PARTUUID=. */
+static inline bool device_is_tag(const char *device)
+{
+    size_t len = strspn(device, "ABCDEFGHIJKLMNOPQRSTUVWXYZ");
+
+    return len > 0 && device[len] == '=';
+}
+
+#endif

@@ -1,0 +1,131 @@
+#include "resources/types/filesystem/mounting.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <pthread.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+#include "base/clock.h"
+#include "base/error.h"
+#include "resources/driver/program.h"
+#include "resources/types/filesystem/kinds.h"
+
+enum {
+    FSCK_REPAIRED = 1 | 2, /* Bits of the exit status: fsck(8). */
+    PROGRESS_PAUSE_MS = 250,
+};
+
+/* A daemon's PATH may lack the folders of administrators' programs. */
+static const char *const *environment(struct driver *d)
+{
+    const char **all = arena_alloc(&d->call, 2 * sizeof *all), *path = getenv("PATH");
+
+    all[0] = arena_printf(&d->call, "PATH=%s:/usr/sbin:/sbin", path != NULL ? path : "/usr/bin:/bin");
+    return all;
+}
+
+/* Pass on what `e2fsck -C` writes, a line "PASS DONE ALL DEVICE" for each step. Runs in a thread,
+ * while the driver waits for e2fsck. */
+static void *tell_progress(void *file)
+{
+    uint64_t next_ms = 0;
+    char line[256];
+
+    while (fgets(line, sizeof line, file) != NULL) {
+        unsigned long pass, done, all;
+
+        if (clock_boot_ms() < next_ms || sscanf(line, "%lu %lu %lu", &pass, &done, &all) != 3)
+            continue;
+        driver_progress(UNLIMITED_MS, "fsck, which is in pass %lu at %lu of %lu", pass, done, all);
+        next_ms = clock_boot_ms() + PROGRESS_PAUSE_MS;
+    }
+    return NULL;
+}
+
+/* Run the checker itself, not fsck(8): only a child of the driver dies with the driver. */
+static void run_fsck(struct driver *d, const struct source *s, struct program_result *ret)
+{
+    const char *argv[] = {arena_printf(&d->call, "fsck.%s", s->type), "-p", s->name, NULL, NULL};
+    const struct program fsck = {
+        .argv = argv, .environment = environment(d), .limit_ms = UNLIMITED_MS};
+    FILE *progress = NULL;
+    pthread_t thread;
+    int ends[2];
+
+    driver_progress(UNLIMITED_MS, "fsck of %s", s->name);
+    if (strncmp(s->type, "ext", 3) != 0 || pipe(ends) != 0) {
+        program_run(&fsck, ret);
+        return;
+    }
+    progress = fdopen(ends[0], "r");
+    bool tells = progress != NULL && pthread_create(&thread, NULL, tell_progress, progress) == 0;
+    if (tells) {
+        argv[2] = arena_printf(&d->call, "-C%d", ends[1]);
+        argv[3] = s->name;
+    }
+    program_run(&fsck, ret);
+    close(ends[1]);
+    if (tells)
+        pthread_join(thread, NULL);
+    if (progress != NULL)
+        fclose(progress);
+    else
+        close(ends[0]);
+}
+
+enum driver_outcome mounting_fsck(struct driver *d, const struct source *s)
+{
+    struct program_result r;
+
+    if (driver_number(d, "Fsck") == 0 || !kind_wants_fsck(s->type) ||
+        list_has(driver_text(d, "Options"), "ro"))
+        return DRIVER_DONE;
+    run_fsck(d, s, &r);
+    if (r.status >= 0 && (r.status & ~FSCK_REPAIRED) == 0)
+        return DRIVER_DONE;
+    if (r.error != 0)
+        return driver_say(DRIVER_NOT_HERE, error_from_errno(r.error),
+                          "fsck.%s %s: install it, or set Fsck=off", s->type,
+                          program_describe(&r, &d->call));
+    return driver_fail(ERROR_FILE_CORRUPT,
+                       "fsck.%s -p of %s %s: see the resource's log, take the group offline, and "
+                       "run fsck by hand",
+                       s->type, driver_text(d, "Device"), program_describe(&r, &d->call));
+}
+
+/* Leave out the option "loop": an image is attached already. */
+static const char *options_for(struct driver *d)
+{
+    char *rest = arena_printf(&d->call, "%s", driver_text(d, "Options"));
+    const char *options = "defaults", *option;
+
+    if (!list_has(rest, "loop"))
+        return rest[0] != '\0' ? rest : options;
+    while ((option = strsep(&rest, ",")) != NULL)
+        if (strcmp(option, "loop") != 0)
+            options = arena_printf(&d->call, "%s,%s", options, option);
+    return options;
+}
+
+enum driver_outcome mounting_mount(struct driver *d, const struct source *s, const char *point)
+{
+    const char *argv[] = {"mount",    "-o",  options_for(d), "--source", s->name,
+                          "--target", point, NULL,           s->type,    NULL};
+    const struct program mount = {
+        .argv = argv, .environment = environment(d), .limit_ms = UNLIMITED_MS};
+    struct program_result r;
+
+    if (s->type[0] != '\0')
+        argv[7] = "-t";
+    driver_progress(UNLIMITED_MS, "the mount of %s", s->name);
+    program_run(&mount, &r);
+    if (r.status == 0)
+        return DRIVER_DONE;
+    const char *line = program_last_line(&r, "mount: ", &d->call);
+    if (line[0] == '\0')
+        line = program_last_line(&r, "", &d->call);
+    return driver_fail(ERROR_RESOURCE_FAILED, "mount of %s %s%s%s", driver_text(d, "Device"),
+                       program_describe(&r, &d->call), line[0] != '\0' ? ": " : "", line);
+}

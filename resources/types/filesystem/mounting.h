@@ -1,0 +1,14 @@
+/* Runs fsck and mount(8) for a "File System". Neither has a time limit of its own: PendingTimeout
+ * ends a start that shows no progress. Blocks. */
+#ifndef HOLDFAST_RESOURCES_FILESYSTEM_MOUNTING_H
+#define HOLDFAST_RESOURCES_FILESYSTEM_MOUNTING_H
+
+#include "resources/types/filesystem/source.h"
+
+enum { UNLIMITED_MS = INT32_MAX };
+
+/* Check and repair the block device of `s`, if its type and the properties ask for that. */
+enum driver_outcome mounting_fsck(struct driver *d, const struct source *s);
+enum driver_outcome mounting_mount(struct driver *d, const struct source *s, const char *point);
+
+#endif

@@ -1,0 +1,208 @@
+#include "resources/types/filesystem/source.h"
+
+#include <blkid/blkid.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <limits.h>
+#include <linux/loop.h>
+#include <linux/major.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/ioctl.h>
+#include <sys/mount.h>
+#include <sys/stat.h>
+#include <sys/sysmacros.h>
+#include <unistd.h>
+
+#include "base/error.h"
+#include "resources/types/filesystem/kinds.h"
+
+enum { ATTACH_TRIES = 20 };
+
+static bool is_same_file(const char *one, const char *other)
+{
+    struct stat a, b;
+
+    return stat(one, &a) == 0 && stat(other, &b) == 0 && a.st_dev == b.st_dev &&
+           a.st_ino == b.st_ino;
+}
+
+/* -------------------------------------------------------------------- images */
+
+/* Find the loop device through which `image` is mounted; NULL if there is none. */
+static const char *find_loop(const char *image, const struct mount_table *mounts, struct arena *a)
+{
+    for (size_t i = 0; i < mounts->count; i++) {
+        const char *node = mounts->entries[i].source;
+        char backing[PATH_MAX] = "";
+        struct stat s;
+
+        if (!path_is_within(node, "/dev") || stat(node, &s) != 0 || !S_ISBLK(s.st_mode) ||
+            major(s.st_rdev) != LOOP_MAJOR)
+            continue;
+        FILE *file = fopen(
+            arena_printf(a, "/sys/dev/block/%d:%u/loop/backing_file", LOOP_MAJOR, minor(s.st_rdev)),
+            "re");
+        if (file == NULL)
+            continue;
+        if (fgets(backing, sizeof backing, file) != NULL)
+            backing[strcspn(backing, "\n")] = '\0';
+        fclose(file);
+        if (is_same_file(backing, image))
+            return node;
+    }
+    return NULL;
+}
+
+/* Attach the image `s->name`, and make `s` name the loop device. Returns 0 or an errno. mount(8)
+ * could do this, but the hold must name the device before it is mounted. Direct I/O keeps writes
+ * from lingering in the cache of the file system that has the image. */
+static int attach_loop(struct source *s, bool read_only, struct arena *a)
+{
+    int mode = (read_only ? O_RDONLY : O_RDWR) | O_CLOEXEC;
+    int image = open(s->name, mode);
+    int control = image < 0 ? -1 : open("/dev/loop-control", O_RDWR | O_CLOEXEC);
+    int error = control < 0 ? errno : EBUSY; /* EBUSY: another process has taken the device. */
+    struct loop_config config = {.fd = (uint32_t)image,
+                                 .block_size = 512,
+                                 .info.lo_flags = LO_FLAGS_AUTOCLEAR | LO_FLAGS_DIRECT_IO};
+
+    for (unsigned i = 0; control >= 0 && error == EBUSY && i < ATTACH_TRIES; i++) {
+        int number = ioctl(control, LOOP_CTL_GET_FREE);
+        const char *node = arena_printf(a, "/dev/loop%d", number);
+        int loop = open(node, mode);
+
+        error = loop < 0 || ioctl(loop, LOOP_CONFIGURE, &config) != 0 ? errno : 0;
+        if (error == 0) {
+            s->loop = loop;
+            s->name = node;
+        } else if (loop >= 0) {
+            close(loop);
+        }
+        if (error == EINVAL && (config.info.lo_flags & LO_FLAGS_DIRECT_IO) != 0) {
+            config.info.lo_flags = LO_FLAGS_AUTOCLEAR;
+            error = EBUSY;
+        }
+    }
+    if (control >= 0)
+        close(control);
+    if (image >= 0)
+        close(image);
+    return error;
+}
+
+static enum driver_outcome use_image(struct driver *d, const struct mount_table *mounts,
+                                     struct source *s)
+{
+    const char *node = find_loop(s->name, mounts, &d->call);
+    int error = 0;
+
+    s->is_image = true;
+    if (node != NULL)
+        s->name = node;
+    else
+        error = attach_loop(s, list_has(driver_text(d, "Options"), "ro"), &d->call);
+    if (error == 0)
+        return DRIVER_DONE;
+    return driver_fail(error_from_errno(error), "cannot attach %s to a loop device: %s", s->name,
+                       strerror(error));
+}
+
+/* ------------------------------------------------------------------- sources */
+
+/* Get the canonical path of a path or tag; NULL if there is no such thing. */
+static const char *resolve(const char *device, struct arena *a)
+{
+    char *tagged = device_is_tag(device) ? blkid_evaluate_tag(device, NULL, NULL) : NULL;
+    char *path = device_is_tag(device) && tagged == NULL
+                     ? NULL
+                     : realpath(tagged != NULL ? tagged : device, NULL);
+    const char *kept = path != NULL ? arena_printf(a, "%s", path) : NULL;
+
+    free(path);
+    free(tagged);
+    return kept;
+}
+
+enum driver_outcome source_find(struct driver *d, const struct mount_table *mounts,
+                                struct source *ret)
+{
+    const char *device = driver_text(d, "Device");
+    enum driver_outcome outcome;
+    struct stat s;
+
+    *ret = (struct source){.name = device,
+                           .type = driver_text(d, "Type"),
+                           .is_bind = options_bind(driver_text(d, "Options")),
+                           .loop = -1};
+    if (kind_is_network(ret->type, device) ||
+        (device[0] != '/' && !device_is_tag(device) && ret->type[0] != '\0' &&
+         !kind_shuts_down(ret->type) && !kind_wants_fsck(ret->type) && !ret->is_bind))
+        return DRIVER_DONE; /* Only the file system knows what the name means. */
+    if (device[0] != '/' && !device_is_tag(device))
+        return driver_say(DRIVER_NOWHERE, ERROR_CLUSTER_RESOURCE_CONFIGURATION_ERROR,
+                          "Device %s is no absolute path, LABEL=..., UUID=... or HOST:/PATH: "
+                          "correct it, or give the Type that knows this name",
+                          device);
+    if ((ret->name = resolve(device, &d->call)) == NULL || stat(ret->name, &s) != 0)
+        return driver_say(DRIVER_NOT_HERE, ERROR_FILE_NOT_FOUND,
+                          "this node has no %s: connect the disk to it, or correct Device", device);
+    if (ret->is_bind)
+        return DRIVER_DONE;
+    if (S_ISREG(s.st_mode) && (outcome = use_image(d, mounts, ret)) != DRIVER_DONE)
+        return outcome;
+    if (stat(ret->name, &s) == 0 && S_ISBLK(s.st_mode))
+        ret->device = s.st_rdev;
+    else if (strncmp(ret->type, "fuse", 4) != 0)
+        return driver_say(DRIVER_NOT_HERE, ERROR_CLUSTER_RESOURCE_CONFIGURATION_ERROR,
+                          "%s is neither a block device nor an image file: correct Device, or give "
+                          "Options=bind for a folder",
+                          device);
+    return DRIVER_DONE;
+}
+
+static size_t len_without_slashes(const char *name)
+{
+    size_t len = strlen(name);
+
+    while (len > 0 && name[len - 1] == '/')
+        len--;
+    return len;
+}
+
+bool source_is_mounted_as(const struct source *s, const struct mount_entry *m)
+{
+    size_t len = len_without_slashes(s->name);
+
+    if (s->is_bind)
+        return strcmp(s->name, m->point) != 0 && is_same_file(s->name, m->point);
+    if (s->device != 0)
+        return mount_is_of(m, s->device);
+    return len == len_without_slashes(m->source) && strncmp(s->name, m->source, len) == 0;
+}
+
+enum driver_outcome source_probe(struct driver *d, struct source *s)
+{
+    int fd = open(s->name, O_RDONLY | O_CLOEXEC);
+    const char *type = NULL;
+
+    if (fd < 0 || ioctl(fd, BLKFLSBUF, 0) != 0) {
+        int error = errno;
+
+        if (fd >= 0)
+            close(fd);
+        return driver_fail(error_from_errno(error), "cannot use %s: %s", s->name, strerror(error));
+    }
+    blkid_probe probe = s->type[0] == '\0' ? blkid_new_probe() : NULL;
+    if (probe != NULL && blkid_probe_set_device(probe, fd, 0, 0) == 0 &&
+        blkid_do_safeprobe(probe) == 0 && blkid_probe_lookup_value(probe, "TYPE", &type, NULL) == 0)
+        s->type = arena_printf(&d->call, "%s", type);
+    blkid_free_probe(probe);
+    close(fd);
+    if (s->type[0] != '\0')
+        return DRIVER_DONE;
+    return driver_fail(ERROR_FILE_CORRUPT,
+                       "no file system is recognized on %s: check that it is the right device and "
+                       "can be read; a new one needs mkfs",
+                       driver_text(d, "Device"));
+}

@@ -1,0 +1,28 @@
+/* Finds what the Device of a "File System" stands for on this machine. Blocks. */
+#ifndef HOLDFAST_RESOURCES_FILESYSTEM_SOURCE_H
+#define HOLDFAST_RESOURCES_FILESYSTEM_SOURCE_H
+
+#include "resources/driver/driver.h"
+#include "resources/run/hold_mount_table.h"
+
+/* Its texts live as long as the call. */
+struct source {
+    const char *name; /* For mount(8): the path of the block device, or else Device. */
+    const char *type; /* "": mount(8) finds it out. */
+    dev_t device;     /* 0: it is no block device. */
+    bool is_bind, is_image;
+    /* For an image file that is not mounted yet, a descriptor of its new loop device; else -1. The
+     * kernel detaches the image when this is closed and the device is not mounted. */
+    int loop;
+};
+
+/* Fill in `ret`; `mounts` are those of the machine. Returns DRIVER_DONE, or says why not. */
+enum driver_outcome source_find(struct driver *d, const struct mount_table *mounts,
+                                struct source *ret);
+/* Return whether `m` is a mount of the source. */
+bool source_is_mounted_as(const struct source *s, const struct mount_entry *m);
+/* Drop what the kernel has cached of the block device, since other nodes have written to it, and
+ * set `s->type` if it is "". The device must not be mounted. */
+enum driver_outcome source_probe(struct driver *d, struct source *s);
+
+#endif

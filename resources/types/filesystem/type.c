@@ -1,0 +1,52 @@
+/* Describes the type "File System". */
+#include "resources/types/describe.h"
+#include "resources/types/filesystem/kinds.h"
+
+enum {
+    /* After a shutdown: for writes that the disk has been given already, and for the unmount. */
+    SHUTDOWN_MS = 250,
+    UNMOUNT_MS = 60000, /* Without one: for writing all that is in memory. */
+};
+
+static const struct type_property properties[] = {
+    TEXT("Device", "", "block device, LABEL=..., UUID=..., image file, or a source such as HOST:/PATH",
+         .required = true),
+    TEXT("Directory", "", "where it is mounted; made if it is missing", .required = true),
+    TEXT("Type", "", "such as ext4, xfs or nfs; empty: found out, with a long TerminateBudget"),
+    TEXT("Options", "", "options for mount, separated by commas"),
+    SWITCH("Fsck", 1, "run fsck -p before mounting, for the types that need it"),
+    SWITCH("WriteCheck", 1, "the thorough check writes a file and reads it back"),
+    NUMBER("CheckTimeout", 20000, UINT32_MAX, "time for the thorough check", MS, .min = 1),
+    NUMBER("StopTimeout", 5000, UINT32_MAX,
+           "time between SIGTERM and SIGKILL for processes that still use it at an offline", MS),
+};
+
+static uint32_t ending_ms_for(const struct type *t, const struct value *set)
+{
+    struct arena a = {0};
+    const char *type = type_get_text(t, set, "Type", &a);
+    const char *device = type_get_text(t, set, "Device", &a);
+    uint32_t ms = UNMOUNT_MS;
+
+    if (kind_is_network(type, device) || strcmp(type, "tmpfs") == 0 ||
+        options_bind(type_get_text(t, set, "Options", &a)))
+        ms = 0;
+    else if (kind_shuts_down(type) && (device_is_tag(device) || strncmp(device, "/dev/", 5) == 0))
+        ms = SHUTDOWN_MS;
+    arena_release(&a);
+    return ms;
+}
+
+const struct type filesystem_type = {
+    .name = "File System",
+    .alias = "filesystem",
+    .description = "a file system that is mounted where its group runs",
+    .looks_alive_ms = 5000,
+    .is_alive_ms = 60000,
+    .properties = properties,
+    .property_count = COUNT(properties),
+    .driver = "filesystem",
+    .ending_ms = UNMOUNT_MS,
+    .ending_ms_for = ending_ms_for,
+    .ends_at_once = true,
+};

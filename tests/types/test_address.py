@@ -1,0 +1,214 @@
+"""IP Address: one node, and a neighbour that is client and rival."""
+import itertools
+import json
+import time
+
+import pytest
+from hosts import cluster, wait_for
+from pages import commands
+
+numbers = itertools.count(100)
+both_families = pytest.mark.parametrize("net", ["10.99.0.", "fd99::"])
+
+
+def addresses(host):
+    return {one["local"]: one for link in json.loads(host.sh("ip -j address"))
+            for one in link["addr_info"]}
+
+
+def mac_of(host):
+    return host.path("/sys/class/net/eth0/address").read_text().strip()
+
+
+def add_by_hand(host, ip):
+    host.sh(f"ip address add {ip}/64 dev eth0 nodad" if ":" in ip else
+            f"ip address add {ip}/24 dev eth0")
+
+
+class Address:
+    """A resource in a group of its own. An address that ends in . or : gets a new number."""
+
+    def __init__(self, node, ip="10.99.0.", *properties, prefix=""):
+        number = next(numbers)
+        self.node = node
+        self.name = f"a{number}"
+        self.ip = f"{ip}{number}" if ip[-1] in ".:" else ip
+        node.sh(f"holdfast group create g{self.name}; holdfast resource create "
+                f"g{self.name}/{self.name} --type address Address={self.ip}{prefix} "
+                "RestartAction=0 " + " ".join(properties))
+
+    def do(self, verb, state):
+        self.node.holdfast("resource", verb, self.name)
+        return self.wait(state)
+
+    def wait(self, state):
+        """Gives all that is shown about the resource, as one text."""
+        return str(self.node.wait("resource", self.name, state))
+
+    def is_there(self):
+        return self.ip in addresses(self.node)
+
+    def drivers(self):
+        return self.node.pids(f"drivers/address serve {self.name}$")
+
+
+@pytest.fixture(scope="module")
+def hosts():
+    with cluster(1, clients=1) as both:
+        for number, host in enumerate(both, 1):
+            add_by_hand(host, f"fd99::{number}")
+        yield both
+
+
+@pytest.fixture
+def node(hosts):
+    return hosts[0]
+
+
+@pytest.fixture
+def neighbour(hosts):
+    return hosts[1]
+
+
+def test_the_example_of_its_page(node, neighbour):
+    node.sh(commands("address.md"))
+    neighbour.sh("ping -c 1 10.99.0.80")
+    assert addresses(node)["10.99.0.80"]["prefixlen"] == 24
+    node.holdfast("group", "offline", "web", "--wait")
+    assert "10.99.0.80" not in addresses(node)
+
+
+@both_families
+def test_neighbours_are_told_more_than_once(node, neighbour, net):
+    address = Address(node, net)
+    mislead = f"ip neigh replace {address.ip} dev eth0 lladdr 02:00:00:00:00:01 nud stale"
+
+    def knows():
+        return mac_of(node) in neighbour.sh(f"ip neigh show {address.ip}")
+    neighbour.sh(mislead)
+    node.holdfast("resource", "set", address.name, "Announcements=9")
+    address.do("online", "Online")
+    wait_for(knows, "the neighbour has learnt it")
+    neighbour.sh(mislead)
+    wait_for(knows, "the neighbour has learnt it again")
+    neighbour.sh(f"ping -c 1 {address.ip}")
+    address.do("offline", "Offline")
+    assert not address.is_there()
+
+
+@both_families
+def test_it_is_refused_while_another_machine_has_it(node, neighbour, net):
+    address = Address(node, net, "ConflictTimeout=0")
+    add_by_hand(neighbour, address.ip)
+    assert mac_of(neighbour) in address.do("online", "Failed")
+    assert not address.is_there()
+
+
+def test_it_waits_for_a_former_holder(node, neighbour):
+    address = Address(node, "10.99.0.", "ConflictTimeout=1min")
+    add_by_hand(neighbour, address.ip)
+    node.holdfast("resource", "online", address.name)
+    log = node.path(f"/var/lib/holdfast/resources/{address.name}.log")
+    wait_for(lambda: log.exists() and mac_of(neighbour) in log.read_text(), "it waits")
+    assert not address.is_there()
+    neighbour.sh(f"ip address del {address.ip}/24 dev eth0")
+    address.wait("Online")
+
+
+@pytest.mark.parametrize("ip, mask, peer", [("10.99.0.60", "255.255.255.128", "10.99.0.2"),
+                                            ("fd99::3", "64", "fd99::2")])
+def test_it_is_not_the_source_of_the_nodes_connections(node, ip, mask, peer):
+    def source():
+        return json.loads(node.sh(f"ip -j route get {peer}"))[0]["prefsrc"]
+    before = source()
+    Address(node, ip, f"SubnetMask={mask}").do("online", "Online")
+    assert source() == before
+
+
+@both_families
+def test_what_is_there_is_taken_over(node, net):
+    address = Address(node, net)
+    add_by_hand(node, address.ip)
+    assert "taken over" in address.do("online", "Online")
+    assert addresses(node)[address.ip]["valid_life_time"] <= 3
+    address.do("offline", "Offline")
+    assert not address.is_there()
+
+
+@both_families
+def test_the_machines_own_address_is_refused(node, net):
+    address = Address(node, f"{net}1", "Interface=eth0", prefix="/64" if ":" in net else "/24")
+    assert "own address" in address.do("online", "Failed")
+    assert addresses(node)[address.ip]["valid_life_time"] > 3600
+
+
+def test_two_resources_do_not_share_an_address(node):
+    first = Address(node)
+    first.do("online", "Online")
+    assert "another resource" in Address(node, first.ip).do("online", "Failed")
+    assert first.is_there()
+
+
+def test_the_first_of_a_subnet_does_not_take_the_second_along(node):
+    node.machine.site.run("nsenter --net=/run/netns/n1 sh -ec 'for c in all eth0; do "
+                          "echo 0 >/proc/sys/net/ipv4/conf/$c/promote_secondaries; done'")
+    first, second = (Address(node, "10.98.0.", "Interface=eth0", prefix="/24") for _ in range(2))
+    first.do("online", "Online")
+    second.do("online", "Online")
+    first.do("offline", "Offline")
+    assert second.is_there() and not first.is_there()
+
+
+@pytest.mark.parametrize("ip, more, text", [
+    ("10.99.0.300", "", "no address"), ("224.0.0.5", "", "no address"),
+    ("10.99.0.70/33", "", "no address"), ("10.99.0.255", "", "last address"),
+    ("10.99.0.70", "SubnetMask=255.0.255.0", "does not fit"),
+    ("10.99.0.70", "Interface=eth9", "no interface"), ("10.97.0.70", "", "in no subnet")])
+def test_wrong_properties_are_explained(node, ip, more, text):
+    assert text in Address(node, ip, more).do("online", "Failed")
+
+
+@pytest.mark.parametrize("fault, text", [("ip address flush dev own", "is gone from own"),
+                                         ("ip link set far down", "no carrier"),
+                                         ("ip link del own", "interface own is")])
+def test_a_loss_is_noticed_without_a_check(node, fault, text):
+    node.sh("ip link del own || :; ip link add own up type veth peer name far; ip link set far up")
+    address = Address(node, "10.96.0.", "Interface=own", "Lifetime=60", "Announcements=0",
+                      "LooksAlivePollInterval=1h", prefix="/24")
+    address.do("online", "Online")
+    node.sh(fault)
+    assert text in str(node.wait("resource", address.name, "Failed", seconds=15))
+
+
+@pytest.mark.parametrize("victims", ["^hf-guardian: NAME$",
+                                     "holdfast-monitor|hf-guardian|drivers/address"])
+def test_it_is_removed_whoever_is_killed(node, victims):
+    address = Address(node, "fd99::", "Lifetime=60")
+    address.do("online", "Online")
+    node.holdfast("resource", "set", address.name, "Address=fd99::ffff")  # For a restart.
+    pids = " ".join(str(pid) for pid in node.pids(victims.replace("NAME", address.name)))
+    node.sh(f"kill -STOP {pids}; kill -KILL {pids}")
+    wait_for(lambda: not address.is_there(), "it is removed")
+    node.wait("node", "n1", "Up")
+
+
+def test_it_outlives_a_driver_but_not_a_frozen_machine(node):
+    pair = [Address(node, net) for net in ("10.99.0.", "fd99::")]
+    for address in pair:
+        address.do("online", "Online")
+    made = node.sh("ip -o address | cut -d' ' -f1-7")
+    killed = [address.drivers()[0] for address in pair]
+    node.sh(f"kill -KILL {killed[0]} {killed[1]}")
+    time.sleep(3.5)  # Longer than Lifetime: only renewals keep them now.
+    assert node.sh("ip -o address | cut -d' ' -f1-7") == made
+    node.freeze()
+    try:
+        began = time.monotonic()
+        for address in pair:
+            wait_for(lambda: not address.is_there(), "the kernel has removed it")
+            print(f"{address.ip} was gone after {time.monotonic() - began:.2f} s")
+    finally:
+        node.freeze(False)
+    for address in pair:  # A renewal must not bring it back.
+        assert "is gone" in address.wait("Failed")
+        assert not address.is_there()
