@@ -28,7 +28,7 @@ struct space {
     bool has_copy;
 };
 
-/* What a hold covers at one moment. */
+/* The mounts that a hold covers at one moment. */
 struct survey {
     struct arena arena;
     const struct hold *hold;
@@ -214,7 +214,7 @@ static bool unmount_marked(struct mount_table *t, int held_flags)
 {
     bool progress = true, all = true;
 
-    /* What is mounted on top may be a peer of the machine's own mounts, as /dev is in a chroot.
+    /* A mount on top may be a peer of the machine's own mounts, as /dev is in a chroot.
      * Unmounting its children would then unmount the machine's, too. */
     for (size_t i = 0; i < t->count; i++)
         if (t->entries[i].role != MOUNT_FOREIGN && has_child(t, &t->entries[i]))
@@ -228,7 +228,8 @@ static bool unmount_marked(struct mount_table *t, int held_flags)
             if (m->role == MOUNT_FOREIGN)
                 continue;
             if (!has_child(t, m) && is_visible(m) &&
-                umount2(m->point, UMOUNT_NOFOLLOW | (m->role == MOUNT_HELD ? held_flags : 0)) == 0) {
+                umount2(m->point, UMOUNT_NOFOLLOW | (m->role == MOUNT_HELD ? held_flags : 0)) ==
+                    0) {
                 m->role = MOUNT_FOREIGN;
                 progress = true;
             } else {

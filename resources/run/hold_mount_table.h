@@ -14,8 +14,8 @@ enum mount_role {
 
 struct mount_entry {
     int id, parent;
-    dev_t device;      /* Of its superblock. */
-    const char *root;  /* The folder of the file system that is seen at `point`. */
+    dev_t device;     /* Of its superblock. */
+    const char *root; /* The folder of the file system that is seen at `point`. */
     const char *point;
     const char *type, *source;
     bool read_only;

@@ -55,7 +55,8 @@ struct type {
     uint32_t ending_ms;
     uint32_t (*ending_ms_for)(const struct type *t, const struct value *properties);
     /* When the lease ends, such a resource is not stopped in order first: its guardian ends its
-     * holds at once, and its TerminateBudget is the time that this takes. For types with a driver. */
+     * holds at once, and its TerminateBudget is the time that this takes. For types with a driver.
+     */
     bool ends_at_once;
 };
 

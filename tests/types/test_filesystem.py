@@ -12,12 +12,17 @@ from pages import commands
 from disks import LOOP_MAJOR, shared_disk, why_no_disks  # isort: skip (hosts sets the path)
 
 pytestmark = pytest.mark.skipif(bool(why_no_disks()), reason=why_no_disks())
-PTRACE_SEIZE = 0x4206
 numbers = itertools.count(1000)
 # Stands in for a program: it says that it runs, and goes on when the test lets it.
 GATE = """#!/bin/sh
 if [ -p /tmp/gate ]; then touch /tmp/at-gate; read x </tmp/gate; fi
 exec /usr/sbin/fsck.ext4 "$@"
+"""
+TRACER = """#!/usr/bin/python3
+import ctypes, os, sys
+PTRACE_SEIZE = 0x4206
+assert ctypes.CDLL(None).ptrace(PTRACE_SEIZE, int(sys.argv[1]), None, None) == 0
+os.execvp(sys.argv[2], sys.argv[2:])
 """
 
 
@@ -53,6 +58,10 @@ class Mount:
     def wait(self, state):
         """Gives all that is shown about the resource, as one text."""
         return str(self.node.wait("resource", self.name, state))
+
+    def wait_until_stuck(self):
+        wait_for(lambda: "for the file system" in str(self.node.ask("resource", "show", self.name)),
+                 "it says what its end waits for")
 
     def is_mounted(self):
         return self.node.succeeds(f"findmnt --mountpoint '{self.dir}'")
@@ -135,20 +144,21 @@ def test_copies_in_other_namespaces_are_unmounted(node, kind, verb, state):
         mount = Mount(node, disk.path)
         mount.do("online", "Online")
         mount.spawn("exec unshare --mount --propagation private nap")
-        mount.spawn("exec unshare --mount sh -c 'mount --bind \"$D\" /mnt; umount \"$D\"; exec nap'")
+        mount.spawn("""exec unshare --mount sh -c 'mount -B "$D" /mnt; umount "$D"; exec nap'""")
         mount.do(verb, state)
         assert len(mount.naps()) == 2 and not disk.is_claimed_by(node.machine)
 
 
 def test_the_machines_mounts_survive_a_chroot_in_it(node, mount):
     mount.do("online", "Online")
-    mount.sh('mkdir "$D/dev"; mount --rbind /dev "$D/dev"')
+    mount.sh('mount --make-rshared /dev; mkdir "$D/dev"; mount --rbind /dev "$D/dev"')
     mount.do("offline", "Offline")
     node.sh("findmnt /dev/pts")
 
 
 def test_a_lazy_unmount_is_noticed_and_completed(node, disk, mount):
-    node.holdfast("resource", "set", mount.name, "LooksAlivePollInterval=1h", "IsAlivePollInterval=1h")
+    node.holdfast("resource", "set", mount.name, "LooksAlivePollInterval=1h",
+                  "IsAlivePollInterval=1h")
     mount.do("online", "Online")
     mount.spawn('cd "$D"; exec nap')
     mount.sh('umount -l "$D"')
@@ -161,8 +171,7 @@ def test_it_is_not_offline_while_the_device_is_claimed(node, disk, mount):
     # This process is not one of the machine's, so the node cannot find it.
     with open(node.path(f"{mount.dir}/file"), "w"):
         mount.sh('umount -l "$D"')
-        wait_for(lambda: "cannot be ended yet" in str(node.ask("resource", "show", mount.name)),
-                 "it says what it waits for")
+        mount.wait_until_stuck()
         assert node.ask("resource", "show", mount.name)["state"] not in ("Failed", "Offline")
     mount.wait("Failed")
 
@@ -316,11 +325,10 @@ printf '%s\\0' "$@" >/tmp/words.new; mv /tmp/words.new /tmp/words; exec sleep 10
     node.holdfast("resource", "online", mount.name)
     wait_for(node.path("/tmp/words").exists, "mount runs")
     # A process that dies stays until its tracer has waited for it, which this one never does.
-    mount.spawn(f"exec python3 -c \"import ctypes, os; assert ctypes.CDLL(None).ptrace({PTRACE_SEIZE}, "
-                f"{node.pids('^sleep 1000$')[0]}, 0, 0) == 0; os.execvp('sh', ['sh', '-c', 'exec nap'])\"")
-    node.sh(f"holdfast group cancel g{mount.name}; holdfast resource offline {mount.name}")
-    wait_for(lambda: "cannot be ended yet" in str(node.ask("resource", "show", mount.name)),
-             "the guardian waits for the mount")
+    node.write("/tmp/trace", TRACER, 0o755)
+    mount.spawn(f"exec /tmp/trace {node.pids('^sleep 1000$')[0]} nap")
+    node.holdfast("group", "cancel", f"g{mount.name}")
+    mount.wait_until_stuck()
     node.sh(f"xargs -0 mount </tmp/words; kill {mount.naps()[0]}")
     mount.wait("Offline")
     assert not disk.is_claimed_by(node.machine)

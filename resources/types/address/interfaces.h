@@ -10,7 +10,7 @@
 
 struct interface {
     bool up, carrier;
-    bool has_neighbours; /* It is an Ethernet on which addresses are resolved. */
+    bool has_neighbours; /* An Ethernet on which addresses are resolved. */
     uint8_t mac[ETH_ALEN];
 };
 
@@ -19,7 +19,7 @@ struct assigned {
     uint32_t interface;
     uint8_t prefix_len;
     uint8_t bytes[16];
-    bool lasting;     /* Its lifetime is longer than any that a resource gives. */
+    bool lasting;     /* Has a longer lifetime than any resource gives. */
     bool secondary;   /* IPv4: the interface has an older address with the same subnet. */
     bool tentative;   /* IPv6: it cannot be used yet, or never. */
     uint32_t made_cs; /* When it was added, in hundredths of a second since the boot. */

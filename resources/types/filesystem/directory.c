@@ -13,9 +13,9 @@ static bool is_needed(const struct driver *d, const char *path)
 {
     static const char *const kernels[] = {"/dev", "/proc", "/sys"};
     const char *const needed[] = {
-        "/bin",     "/boot",    "/etc",     "/lib",           "/lib64",
-        "/sbin",    "/tmp",     "/usr/bin", "/usr/lib",       "/usr/sbin",
-        "/var/lib", "/var/log", "/run/systemd", "/run/holdfast", "/run/holdfast-holds",
+        "/bin",          "/boot",          "/etc",         "/lib",          "/lib64",
+        "/sbin",         "/tmp",           "/usr/bin",     "/usr/lib",      "/usr/sbin",
+        "/var/lib",      "/var/log",       "/run/systemd", "/run/holdfast", "/run/holdfast-holds",
         "/etc/holdfast", "/proc/self/exe", d->dir,
     };
     char real[PATH_MAX];

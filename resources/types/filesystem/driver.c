@@ -122,7 +122,8 @@ static enum driver_outcome say_busy(struct driver *d, const struct mount_users *
         why = arena_printf(&d->call, "process %d uses it, which belongs to systemd or Holdfast",
                            (int)users->spared);
     else if (users->one != 0)
-        why = arena_printf(&d->call, "process %d uses it, and hangs in the kernel", (int)users->one);
+        why =
+            arena_printf(&d->call, "process %d uses it, and hangs in the kernel", (int)users->one);
     return driver_fail(ERROR_BUSY, "%s cannot be unmounted: %s; end that use, or reboot the node",
                        hold.path, why);
 }

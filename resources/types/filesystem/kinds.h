@@ -1,4 +1,4 @@
-/* What the type "File System" knows of the kinds of file systems, by their names for mount(8).
+/* Facts about the kinds of file systems, by their names for mount(8).
  * Inline, because the description (type.c) is linked without the driver. */
 #ifndef HOLDFAST_RESOURCES_FILESYSTEM_KINDS_H
 #define HOLDFAST_RESOURCES_FILESYSTEM_KINDS_H

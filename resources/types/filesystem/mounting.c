@@ -22,7 +22,8 @@ static const char *const *environment(struct driver *d)
 {
     const char **all = arena_alloc(&d->call, 2 * sizeof *all), *path = getenv("PATH");
 
-    all[0] = arena_printf(&d->call, "PATH=%s:/usr/sbin:/sbin", path != NULL ? path : "/usr/bin:/bin");
+    all[0] =
+        arena_printf(&d->call, "PATH=%s:/usr/sbin:/sbin", path != NULL ? path : "/usr/bin:/bin");
     return all;
 }
 

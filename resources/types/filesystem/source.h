@@ -5,7 +5,7 @@
 #include "resources/driver/driver.h"
 #include "resources/run/hold_mount_table.h"
 
-/* Its texts live as long as the call. */
+/* The texts live as long as the call. */
 struct source {
     const char *name; /* For mount(8): the path of the block device, or else Device. */
     const char *type; /* "": mount(8) finds it out. */

@@ -9,7 +9,8 @@ enum {
 };
 
 static const struct type_property properties[] = {
-    TEXT("Device", "", "block device, LABEL=..., UUID=..., image file, or a source such as HOST:/PATH",
+    TEXT("Device", "",
+         "block device, LABEL=..., UUID=..., image file, or a source such as HOST:/PATH",
          .required = true),
     TEXT("Directory", "", "where it is mounted; made if it is missing", .required = true),
     TEXT("Type", "", "such as ext4, xfs or nfs; empty: found out, with a long TerminateBudget"),
