@@ -57,8 +57,8 @@ def targets(rng, names):
     return sorted(rng.sample(names, rng.randint(1, most)))
 
 
-def episode(rng, names, kinds):
-    weights = [KINDS[k][0] for k in kinds]
+def episode(rng, names, kinds, table=KINDS):
+    weights = [table[k][0] for k in kinds]
     faults = []
     at = 0.0
     for _ in range(rng.choice((1, 1, 1, 2, 2, 3))):
@@ -66,7 +66,7 @@ def episode(rng, names, kinds):
         if kind in CAREFUL and any(f.kind in CAREFUL for f in faults):
             continue
         whom = [rng.choice((*names, *ROLES))] if kind in CAREFUL else targets(rng, names)
-        faults.append(Fault(round(at, 3), kind, whom, rng.choice(KINDS[kind][1])))
+        faults.append(Fault(round(at, 3), kind, whom, rng.choice(table[kind][1])))
         at += rng.expovariate(1 / 0.7)
     lasts = faults[-1].at + rng.choice((rng.uniform(0.1, 0.8), rng.uniform(0.8, 4)))
     return Episode(faults, round(lasts, 3), round(rng.choice((0, rng.uniform(0, 3))), 3))
@@ -102,14 +102,15 @@ def gentle(seed, names, seconds, kinds):
     return episodes
 
 
-def plan(seed, names, seconds, kinds=None):
-    """Episodes for more than so many seconds: what healing takes is not counted."""
+def plan(seed, names, seconds, kinds=None, table=KINDS):
+    """Episodes for more than so many seconds: what healing takes is not counted. `table` has the
+    form of KINDS."""
     rng = random.Random(f"plan {seed}")
-    kinds = [k for k in KINDS if kinds is None or k in kinds]
+    kinds = [k for k in table if kinds is None or k in kinds]
     episodes = []
     used = 0.0
     while used < seconds:
-        e = episode(rng, names, kinds)
+        e = episode(rng, names, kinds, table)
         used += e.seconds + e.peace
         episodes.append(e)
     return episodes

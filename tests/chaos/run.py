@@ -1,12 +1,14 @@
 """Break a real cluster at random under load, heal it, and judge what happened.
 
-  scripts/chaos [--seed S] [--minutes M] [--nodes N] [--backend loopback|netns|containers]
+  scripts/chaos [--seed S] [--minutes M] [--nodes N]
+                [--backend loopback|netns|containers|machines]
                 [--profile default|fast] [--mode release|debug] [--faults KIND,KIND...]
                 [--clients N] [--keep] [--plan]
 
 The faults come from the seed, which is printed (without one: a new one each time). --plan
 prints them and does nothing. Exit status: 0 all is well, 1 not, and then the evidence is
-kept in a folder that is named; 2 usage, or something is not built.
+kept in a folder that is named; 2 usage, or something is not built. The backend "machines" has
+guests, addresses, mounts and containers instead of processes, and faults of its own.
 docs/internals/simulation.md, "Chaos", tells what is done and what must hold.
 """
 
@@ -28,6 +30,9 @@ import faults
 from . import setup, verdict
 from .history import History
 from .load import Worker
+from .mixed import plan as mixed_plan
+from .mixed.run import Mixed
+from .mixed.services import why_not
 from .nemesis import Nemesis
 from .plan import KINDS, plan
 from .standstill import Watch
@@ -46,12 +51,26 @@ class Interrupted(Exception):
     """Somebody wants it to end."""
 
 
+def kinds(options):
+    return mixed_plan.KINDS if options.backend == "machines" else KINDS
+
+
+def names(options):
+    return faults.names("netns" if options.backend == "machines" else options.backend,
+                        options.nodes)
+
+
+def episodes_for(options):
+    made = plan(options.seed, names(options), options.minutes * 60, options.faults, kinds(options))
+    return mixed_plan.stretched(made) if options.backend == "machines" else made
+
+
 def parse(argv):
     p = argparse.ArgumentParser(prog="scripts/chaos", allow_abbrev=False, add_help=False)
     p.add_argument("--seed", default=None)
     p.add_argument("--minutes", type=float, default=2)
     p.add_argument("--nodes", type=int, default=3)
-    p.add_argument("--backend", choices=("loopback", "netns", "containers"),
+    p.add_argument("--backend", choices=("loopback", "netns", "containers", "machines"),
                    default="netns" if os.geteuid() == 0 else "loopback")
     p.add_argument("--profile", choices=("default", "fast"), default="default")
     p.add_argument("--mode", choices=tuple(SCALE), default="release")
@@ -60,16 +79,18 @@ def parse(argv):
     p.add_argument("--keep", action="store_true")
     p.add_argument("--plan", action="store_true")
     options = p.parse_args(argv)
-    if options.faults and not set(options.faults) <= set(KINDS):
-        p.error(f"--faults takes some of: {','.join(KINDS)}")
+    if options.faults and not set(options.faults) <= set(kinds(options)):
+        p.error(f"--faults takes some of: {','.join(kinds(options))}")
     if not 1 <= options.nodes <= 9 or options.minutes <= 0 or options.clients < 1:
         p.error("--nodes is 1 to 9, --minutes and --clients are more than 0")
     try:
-        faults.names(options.backend, options.nodes)
+        names(options)
     except faults.FaultError as e:
         p.error(str(e))
     if options.backend == "containers" and options.mode != "release":
         p.error("the image of docker-compose.yml holds the release build: leave --mode away")
+    if options.backend == "machines" and (options.mode, options.profile) != ("release", "default"):
+        p.error("machines run the release build with the default profile")
     options.seed = options.seed or str(secrets.randbits(32))
     return options
 
@@ -221,23 +242,25 @@ class Chaos:
                 if t.stood:
                     print(f"           {t}")
             print(f"machine    {self.machine()}")
+            print("left out   guests, addresses, mounts, containers: they need --backend machines")
             print(f"rest       after {f['rest']:.1f} s")
             print(f"checker    {f['objects']} objects, {f['steps']} steps in {f['checking']:.2f} s")
         for line in self.wrong:
             print(f"WRONG      {line[:2000]}")
 
-    def keep(self):
-        """Everything but sockets, where the next run does not remove it."""
-        o = self.options
-        where = pathlib.Path(os.environ.get("HOLDFAST_TEST_KEEP", TOP / "build" / "chaos"))
-        folder = where / f"seed-{o.seed}-{o.backend}-{o.nodes}-{int(time.time())}"
-        shutil.copytree(self.dir, folder, symlinks=True,
-                        ignore=lambda d, names: [n for n in names
-                                                 if pathlib.Path(d, n).is_socket()])
-        (folder / "verdict.json").write_text(json.dumps(
-            {"options": vars(o), "wrong": self.wrong, "figures": self.figures}, default=str,
-            indent=1))
-        print(f"evidence   {folder}")
+
+def keep(chaos):
+    """Everything but sockets, where the next run does not remove it."""
+    o = chaos.options
+    where = pathlib.Path(os.environ.get("HOLDFAST_TEST_KEEP", TOP / "build" / "chaos"))
+    folder = where / f"seed-{o.seed}-{o.backend}-{o.nodes}-{int(time.time())}"
+    shutil.copytree(chaos.dir, folder, symlinks=True,
+                    ignore=lambda d, names: [n for n in names
+                                             if pathlib.Path(d, n).is_socket()])
+    (folder / "verdict.json").write_text(json.dumps(
+        {"options": vars(o), "wrong": chaos.wrong, "figures": chaos.figures}, default=str,
+        indent=1))
+    print(f"evidence   {folder}")
 
 
 def interrupt(number, frame):
@@ -254,7 +277,8 @@ def main(argv=None):
         print(__doc__.strip())
         return 0
     options = parse(argv)
-    lack = None if options.plan else missing(options.mode)
+    mixed = options.backend == "machines"
+    lack = None if options.plan else why_not() if mixed else missing(options.mode)
     if lack:
         print(lack, file=sys.stderr)
         return 2
@@ -262,15 +286,14 @@ def main(argv=None):
             f"--backend {options.backend} --profile {options.profile}"
     print(f"chaos      {again}", flush=True)
     if options.plan:
-        names = faults.names(options.backend, options.nodes)
-        for e in plan(options.seed, names, options.minutes * 60, options.faults):
+        for e in episodes_for(options):
             print(*(f"{f.at:6.2f} {f.kind} {','.join(f.target)} {f.options or ''}"
                     for f in e.faults), f"{e.seconds:6.2f} heal", f"{e.peace:6.2f} peace", sep="\n")
         return 0
     for number in ENDS:
         if signal.getsignal(number) != signal.SIG_IGN:  # As nohup has it.
             signal.signal(number, interrupt)
-    chaos = Chaos(options)
+    chaos = Mixed(options, episodes_for(options)) if mixed else Chaos(options)
     try:
         try:
             chaos.run()
@@ -278,7 +301,7 @@ def main(argv=None):
             chaos.wrong.append(f"the run did not get to its end: {e!r}")
         chaos.tell()
         if chaos.wrong or options.keep:
-            chaos.keep()
+            keep(chaos)
     finally:
         shutil.rmtree(chaos.dir, ignore_errors=True)
     print("verdict    " + ("WRONG: scripts/chaos " + again if chaos.wrong else "all is well"))

@@ -1,0 +1,201 @@
+"""Makes the faults of a mixed run, heals them, and notes for which times Holdfast promises nothing.
+
+Without fencing, somebody on the node has to end a guest, a container or a mount. Nobody can while
+the whole machine is frozen, or while monitor and guardians are both gone or frozen. The kernel goes
+on then, and keeps its mounts. These times, and a grace after them, are excuses (doubles.py).
+
+An address has no such excuse: the kernel answers for it, so the next owner waits until its lifetime
+is over. Only a machine that is also unplugged keeps it unnoticed for that long.
+"""
+
+import collections
+import contextlib
+import os
+import pathlib
+import random
+import re
+import signal
+from collections.abc import Callable
+from typing import Any
+
+from faults.rpc import Broken, Refused
+from hosts import Host, at_once
+
+from .. import verdict
+from ..plan import ROLES, Fault
+from .doubles import Excuse
+from .services import Site
+
+THAW_SECONDS = 0.5  # For guardians that wake up to end what they hold.
+RESTART_SECONDS = 3.0  # For a new monitor to start, and to end what the last one has left.
+LIFETIME_SECONDS = 4.5  # Of an address: 3 s, and the kernel looks about once a second.
+HELD = ("guest", "container", "mount")
+
+DAEMON = r"\S*/holdfastd "
+MONITOR = r"\S*/holdfast-monitor "
+GUARDIANS = r"hf-guardian"
+DRIVERS = r"\S*/drivers/\w+ "
+LIBVIRT = r"/usr/sbin/libvirtd"
+ENGINE = r"\S*/podman .*system service"
+
+
+def signal_all(host: Host, pattern: str, *numbers: int) -> list[int]:
+    """Sends each signal to the machine's processes whose command line begins so; gives their ids.
+    They are found by the machine's cgroup, which works while it is frozen."""
+    pids = []
+    for folder, _, _ in os.walk(host.machine.site.cgroup / host.name):
+        with contextlib.suppress(OSError):
+            pids += [int(pid) for pid in pathlib.Path(folder, "cgroup.procs").read_text().split()]
+    found = []
+    for pid in pids:
+        with contextlib.suppress(OSError):
+            words = pathlib.Path(f"/proc/{pid}/cmdline").read_text(errors="replace")
+            if re.match(pattern, words.replace("\0", " ")):
+                found.append(pid)
+    for number in numbers:
+        for pid in found:
+            with contextlib.suppress(ProcessLookupError):
+                os.kill(pid, number)
+    return found
+
+
+class Nemesis:
+    def __init__(self, site: Site, seed: str, now: Callable[[], float], note: Callable[..., None]):
+        self.site, self.now, self.note = site, now, note
+        self.rng = random.Random(f"nemesis {seed}")
+        self.done: collections.Counter[str] = collections.Counter()
+        self.excuses: list[Excuse] = []
+        # The faults of this episode: for each node, when each kind was first made.
+        self.open: dict[str, dict[str, float]] = collections.defaultdict(dict)
+
+    def whom(self, role: str) -> str:
+        """The leader, or for the other roles the owner of some group; any node if nobody tells."""
+        for name in self.site.names:
+            if name not in self.open:
+                with contextlib.suppress(Broken, Refused):
+                    if role == "leader":
+                        found = verdict.ask(self.site, name, "cluster.status")["leader"]
+                    else:
+                        found = self.rng.choice(verdict.ask(self.site, name, "group.list"))["owner"]
+                    if found in self.site.names:
+                        return str(found)
+        return self.rng.choice(self.site.names)
+
+    def make(self, fault: Fault) -> None:
+        for name in [self.whom(t) if t in ROLES else t for t in fault.target]:
+            made = self.open[name]
+            needs_systemd = fault.kind in ("stop", "kill_programs")
+            if "kill" in made or fault.kind in made or (needs_systemd and "freeze" in made):
+                continue
+            made[fault.kind] = self.now()
+            self.note("fault", kind=fault.kind, node=name, **fault.options)
+            self.done[fault.kind] += 1
+            getattr(self, fault.kind)(self.site.host(name), **fault.options)
+
+    # ------------------------------------------------------------------ faults
+
+    def kill(self, host: Host) -> None:
+        """A power cut. The machine's network namespace outlives it, and is put back by hand."""
+        self.site.off.add(host.name)
+        self.unplug(host)
+        if self.site.disk is not None:
+            self.site.disk.unplug(host.machine)
+        signal_all(host, "", signal.SIGSTOP)
+        host.freeze(False)
+        host.machine.cut_power()
+        host.machine.site.run(f"""ip -n {host.name} address flush dev eth0 scope global
+            ip -n {host.name} address add {host.address}/24 dev eth0
+            ip netns exec {host.name} nft flush ruleset""")
+
+    def stop(self, host: Host) -> None:
+        host.sh("systemctl stop --no-block holdfastd")
+
+    def partition(self, host: Host) -> None:
+        host.cut()
+
+    def unplug(self, host: Host) -> None:
+        """Off the network altogether; the machine sees no loss of carrier."""
+        host.machine.site.run(f"ip link set {host.name} nomaster")
+
+    def freeze(self, host: Host) -> None:
+        host.freeze()
+
+    def freeze_daemon(self, host: Host) -> None:
+        signal_all(host, DAEMON, signal.SIGSTOP)
+
+    def freeze_monitor(self, host: Host) -> None:
+        signal_all(host, MONITOR, signal.SIGSTOP)
+
+    def freeze_drivers(self, host: Host) -> None:
+        signal_all(host, DRIVERS, signal.SIGSTOP)
+
+    def kill_daemon(self, host: Host) -> None:
+        signal_all(host, DAEMON, signal.SIGKILL)
+
+    def kill_monitor(self, host: Host) -> None:
+        signal_all(host, MONITOR, signal.SIGKILL)
+
+    def kill_guardians(self, host: Host) -> None:
+        signal_all(host, GUARDIANS, signal.SIGKILL)
+
+    def kill_drivers(self, host: Host) -> None:
+        signal_all(host, DRIVERS, signal.SIGKILL)
+
+    def kill_programs(self, host: Host, restart: bool) -> None:
+        """All of Holdfast at once. Without `restart`, systemd does not start it before the heal."""
+        everything = "|".join((DAEMON, MONITOR, GUARDIANS, DRIVERS))
+        signal_all(host, everything, signal.SIGSTOP)
+        if not restart:
+            self.stop(host)
+        signal_all(host, everything, signal.SIGKILL)
+
+    def hang_libvirt(self, host: Host) -> None:
+        signal_all(host, LIBVIRT, signal.SIGSTOP)
+
+    def kill_libvirt(self, host: Host) -> None:
+        signal_all(host, LIBVIRT, signal.SIGKILL)
+
+    def hang_engine(self, host: Host) -> None:
+        signal_all(host, ENGINE, signal.SIGSTOP)
+
+    # ----------------------------------------------------------------- healing
+
+    def excuse(self, name: str, made: dict[str, float]) -> None:
+        """Notes the excuses of a node that has just been healed."""
+        found = []
+        if "freeze" in made:
+            found.append((made["freeze"], THAW_SECONDS, "the machine was frozen"))
+        if "kill_programs" in made:
+            found.append((made["kill_programs"], RESTART_SECONDS, "all of Holdfast was killed"))
+        monitor = [made[kind] for kind in ("freeze_monitor", "kill_monitor") if kind in made]
+        if monitor and "kill_guardians" in made:
+            found.append((max(min(monitor), made["kill_guardians"]), RESTART_SECONDS,
+                          "neither monitor nor guardians ran"))
+        for start, grace, why in found:
+            self.excuses.append(Excuse(name, HELD, start, self.now() + grace, why))
+            if "unplug" in made:
+                self.excuses.append(Excuse(name, ("address",), start, start + LIFETIME_SECONDS,
+                                           f"{why}, and the machine was unplugged"))
+
+    def heal_one(self, machine: Any) -> None:
+        host, made = self.site.host(machine.name), self.open[machine.name]
+        if "kill" in made:
+            self.excuse(host.name, made)
+            self.site.boot(host)
+        elif "partition" in made:
+            host.heal()
+        machine.site.run(f"ip link set {host.name} master site")
+        host.freeze(False)
+        signal_all(host, "|".join((DAEMON, MONITOR, DRIVERS, LIBVIRT, ENGINE)), signal.SIGCONT)
+        if "freeze" in made and "kill" not in made:  # Before systemd is waited for.
+            self.excuse(host.name, {k: at for k, at in made.items() if k in ("freeze", "unplug")})
+        host.sh("systemctl start --no-block holdfastd" + " guests" * bool(self.site.guests))
+        if "kill" not in made:
+            self.excuse(host.name, {k: at for k, at in made.items() if k != "freeze"})
+
+    def heal(self) -> None:
+        self.note("heal")
+        if self.open:
+            at_once([self.site.host(name).machine for name in self.open], self.heal_one)
+        self.open.clear()
+        self.note("healed")

@@ -1,0 +1,142 @@
+"""Sees from outside where guests, addresses, mounts and containers are. It asks the kernel and
+reads what the things write; it never asks Holdfast, libvirt or an engine, and so it also sees into
+a machine that is frozen.
+
+- An address is on a machine while the machine's kernel lists it.
+- A disk is mounted on a machine while that machine's device has a live ext4, in whichever
+  namespace. One that was shut down writes nothing more, and does not count.
+- A guest or container runs while it writes to its file. So a paused guest does not count. The
+  observer opens the file and removes its name, so that each life gets a file of its own.
+"""
+
+import contextlib
+import os
+import pathlib
+import socket
+import threading
+import time
+from collections.abc import Callable, Container
+from typing import NamedTuple, Optional
+
+from disks import Disk
+from hosts import Host
+
+from .doubles import Life, Span
+
+PAUSE_SECONDS = 0.02
+# After a longer break in the observation, a thing may have been away and come back.
+BLIND_SECONDS = 0.5
+
+
+class Things(NamedTuple):
+    addresses: list[str]
+    disk: Optional[Disk]
+    files: dict[str, tuple[str, str]]  # Path on each machine: (kind, thing).
+
+
+class Tail:
+    """The file of one life."""
+
+    def __init__(self, descriptor: int, since: float):
+        self.descriptor = descriptor
+        self.born = since
+        self.read_at = since  # What is unread was written after this.
+        self.life: Optional[Life] = None
+
+
+def has_address(host: Host, address: str) -> bool:
+    tables = pathlib.Path(f"/proc/{host.machine.pid}/net")
+    if ":" in address:
+        return socket.inet_pton(socket.AF_INET6, address).hex() in (tables / "if_inet6").read_text()
+    return f"|-- {address}\n" in (tables / "fib_trie").read_text()
+
+
+def has_mount(host: Host, disk: Disk) -> bool:
+    number = os.minor(os.stat(host.path(disk.path)).st_rdev)
+    name = os.path.basename(os.readlink(f"/sys/dev/block/7:{number}"))
+    return "shutdown" not in pathlib.Path(f"/proc/fs/ext4/{name}/options").read_text().split()
+
+
+class Observer(threading.Thread):
+    """Fills `lives` from start() to close(). It passes over machines whose names are in `off`."""
+
+    def __init__(self, hosts: list[Host], things: Things, now: Callable[[], float],
+                 off: Container[str] = ()):
+        super().__init__(daemon=True)
+        self.hosts, self.things, self.now, self.off = hosts, things, now, off
+        self.lives: list[Life] = []
+        self.present: dict[tuple[str, str], Life] = {}
+        self.tails: dict[tuple[str, str], Tail] = {}
+        self.looked_at = now()
+        self.longest_break = 0.0
+        self.stopping = threading.Event()
+
+    def run(self) -> None:
+        while not self.stopping.is_set():
+            self.look()
+            time.sleep(PAUSE_SECONDS)
+
+    def close(self) -> None:
+        self.stopping.set()
+        if self.is_alive():
+            self.join()
+        while self.tails:
+            os.close(self.tails.popitem()[1].descriptor)
+
+    def look(self) -> None:
+        began = self.now()
+        for host in self.hosts:
+            for address in self.things.addresses:
+                self.ask(host, "address", address, lambda: has_address(host, address))
+            if disk := self.things.disk:
+                self.ask(host, "mount", disk.path, lambda: has_mount(host, disk))
+            for path in self.things.files:
+                self.follow(host, path)
+        self.longest_break = max(self.longest_break, began - self.looked_at)
+        self.looked_at = began
+
+    def begin(self, kind: str, thing: str, host: Host, seen: Span) -> Life:
+        self.lives.append(Life(kind, thing, host.name, seen, seen))
+        return self.lives[-1]
+
+    def ask(self, host: Host, kind: str, thing: str, question: Callable[[], bool]) -> None:
+        life, before, there = self.present.pop((host.name, thing), None), self.now(), False
+        with contextlib.suppress(OSError):
+            there = question() and host.name not in self.off
+        if there:
+            seen = (before, self.now())
+            if life is None or seen[1] - life.last[0] > BLIND_SECONDS:
+                life = self.begin(kind, thing, host, seen)
+            life.last = seen
+            self.present[host.name, thing] = life
+
+    def follow(self, host: Host, path: str) -> None:
+        key, new = (host.name, path), None
+        with contextlib.suppress(OSError):
+            if host.name not in self.off:
+                new = Tail(os.open(host.path(path), os.O_RDONLY), self.looked_at)
+                host.path(path).unlink()
+        if key in self.tails:
+            self.read(host, path, self.tails[key])
+        if new is not None:
+            if key in self.tails:
+                os.close(self.tails[key].descriptor)
+            self.tails[key] = new
+
+    def read(self, host: Host, path: str, tail: Tail) -> None:
+        before = self.now()
+        text = os.read(tail.descriptor, 1 << 20).decode(errors="replace")
+        if text:
+            seen = (tail.read_at, self.now())
+            tail.life = tail.life or self.begin(*self.things.files[path], host, seen)
+            tail.life.last, tail.life.born = seen, tail.born
+            tail.life.output += text
+        tail.read_at = before
+
+    def places(self, since: float) -> dict[str, list[str]]:
+        """Where each thing has been seen since then."""
+        found: dict[str, list[str]] = {}
+        for life in list(self.lives):
+            if life.last[0] >= since:
+                found.setdefault(life.thing, []).append(life.node)
+        return found

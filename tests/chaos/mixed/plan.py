@@ -1,0 +1,30 @@
+"""The faults of a mixed run, in the form of ../plan.py. Each is a method of nemesis.py."""
+
+from typing import Any
+
+from ..plan import Episode
+
+KINDS: dict[str, tuple[int, list[dict[str, Any]]]] = {
+    "kill": (4, [{}]),
+    "stop": (2, [{}]),
+    "partition": (5, [{}]),
+    "unplug": (3, [{}]),
+    "freeze": (4, [{}]),
+    "freeze_daemon": (2, [{}]),
+    "freeze_monitor": (3, [{}]),
+    "freeze_drivers": (2, [{}]),
+    "kill_daemon": (2, [{}]),
+    "kill_monitor": (3, [{}]),
+    "kill_guardians": (3, [{}]),
+    "kill_drivers": (4, [{}]),
+    "kill_programs": (3, [{"restart": True}, {"restart": False}]),
+    "hang_libvirt": (4, [{}]),
+    "kill_libvirt": (2, [{}]),
+    "hang_engine": (2, [{}]),
+}
+# A double needs a lease to end and a guest to start, all within one episode.
+STRETCH = 2
+
+
+def stretched(episodes: list[Episode]) -> list[Episode]:
+    return [e._replace(seconds=e.seconds * STRETCH, peace=e.peace * STRETCH) for e in episodes]

@@ -1,0 +1,120 @@
+"""The machines of a mixed run, and the groups that they run."""
+
+import contextlib
+import shutil
+from collections.abc import Iterator
+from typing import Optional
+
+import engines
+import hosts
+from disks import Disk, shared_disk, why_no_disks
+from guests import LIBVIRT, Guest, give_libvirt, why_no_guests
+from hosts import Host
+
+from ..setup import GROUP, RESOURCE
+from .observer import Things
+
+ADDRESS, ADDRESS_6 = "10.99.0.80", "fd99::80"
+SEEN = "/var/tmp/seen"  # On each machine: the files that the observer follows.
+WRITER = "while :; do echo $HOLDFAST_TOKEN >>/mnt/data/rows; sync /mnt/data/rows; sleep 0.2; done"
+BEATS = "trap exit TERM; while :; do echo; sleep 0.05; done >>/seen/box"
+
+
+def why_not() -> str:
+    """Why there can be no mixed run here; "" if there can."""
+    if not (hosts.BUILD / "drivers").exists():
+        return "the drivers are not built: make build"
+    return hosts.why_not() or ("" if shutil.which("nft") else "machines need nft to be cut off")
+
+
+class Site:
+    """Nodes, with what this machine can give them. `left_out` says what it cannot, and why."""
+
+    def __init__(self, nodes: list[Host], disk: Optional[Disk]):
+        self.hosts, self.disk = nodes, disk
+        self.names = [host.name for host in nodes]
+        reasons = {"guests": why_no_guests(), "mounts": why_no_disks(),
+                   "containers": engines.why_not("podman")}
+        self.left_out = {what: why for what, why in reasons.items() if why}
+        self.off: set[str] = set()  # The machines that have no power, or are booting.
+        self.things = Things([ADDRESS, ADDRESS_6], disk, {})
+        self.groups: dict[str, list[str]] = {}  # The things of each group.
+        self.guests: list[str] = []  # The groups that have a guest.
+
+    def host(self, name: str) -> Host:
+        return self.hosts[self.names.index(name)]
+
+    def socket(self, name: str) -> str:
+        return str(self.host(name).path("/run/holdfast/api.sock"))
+
+    def equip(self, host: Host) -> None:
+        """What a machine needs after each boot."""
+        number = host.address.split(".")[-1]
+        host.sh(f"mkdir -p {SEEN}; ip address replace fd99::{number}/64 dev eth0 nodad")
+        if "containers" not in self.left_out:
+            engines.Engine(host, "podman")
+
+    def boot(self, host: Host) -> None:
+        host.machine.boot()
+        if self.disk is not None:
+            self.disk.plug(host.machine)
+        self.equip(host)
+        if self.guests:
+            host.sh(f"ln -sfT {LIBVIRT}/run/libvirt /run/libvirt")
+        self.off.remove(host.name)
+
+    def add(self, group: str, name: str, kind: str, *properties: str) -> None:
+        n1 = self.hosts[0]
+        if group not in self.groups:
+            n1.holdfast("group", "create", group, *(f"{k}={v}" for k, v in GROUP.items()))
+            self.groups[group] = []
+        common = [f"{k}={v}" for k, v in RESOURCE.items() if k != "PendingTimeout"]
+        n1.holdfast("resource", "create", f"{group}/{name}", "--type", kind, *common, *properties)
+
+    def add_guest(self, name: str) -> None:
+        # libvirtd has a /var/tmp like the machine's, but a /var/log of its own.
+        guest = Guest(self.hosts, name, {"@DIR@/@NAME@.console": f"{SEEN}/{name}"})
+        self.add(name, f"{name}-guest", "vm", *guest.properties)
+        self.things.files[f"{SEEN}/{name}"] = ("guest", name)
+        self.groups[name].append(name)
+        self.guests.append(name)
+
+    def make_groups(self) -> None:
+        self.hosts[0].holdfast("cluster", "set", "QuarantineThreshold=0")
+        if "guests" not in self.left_out:
+            give_libvirt(self.hosts)
+            self.add_guest("vm1")
+            self.add_guest("vm2")
+        self.add("data", "data-address", "address", f"Address={ADDRESS}/24")
+        self.groups["data"].append(ADDRESS)
+        if self.disk is not None:
+            self.add("data", "disk", "filesystem", f"Device={self.disk.path}", "Type=ext4",
+                     "Directory=/mnt/data")
+            self.add("data", "writer", "process", f"CommandLine={WRITER}")
+            self.hosts[0].holdfast("resource", "depend", "writer", "--on", "disk")
+            self.groups["data"].append(self.disk.path)
+        self.add("web", "web-address", "address", f"Address={ADDRESS_6}/64")
+        self.groups["web"].append(ADDRESS_6)
+        if "containers" not in self.left_out:
+            self.add("web", "box", "podman", f"Image={engines.IMAGE}", "Network=none",
+                     f"Volumes={SEEN}:/seen", f"Command=/bin/sh -c '{BEATS}'")
+            self.things.files[f"{SEEN}/box"] = ("container", "box")
+            self.groups["web"].append("box")
+
+    def bring_online(self) -> None:
+        for group in self.groups:
+            self.hosts[0].holdfast("group", "online", group)
+        for group in self.groups:
+            self.hosts[0].wait("group", group, "Online", 120)
+
+
+@contextlib.contextmanager
+def site(count: int) -> Iterator[Site]:
+    """With the default profile's lease, and with groups that are Offline."""
+    with hosts.cluster(count, lease_ms=None) as nodes, contextlib.ExitStack() as stack:
+        machines = [host.machine for host in nodes]
+        made = Site(nodes, None if why_no_disks() else stack.enter_context(shared_disk(machines)))
+        for host in nodes:
+            made.equip(host)
+        made.make_groups()
+        yield made

@@ -1,0 +1,140 @@
+"""The checkers of a mixed run fire when a double is planted, and only then."""
+import contextlib
+import os
+import time
+
+import pytest
+
+from chaos.mixed import doubles, services
+from chaos.mixed.doubles import Excuse, Life
+from chaos.mixed.observer import Observer, Things
+
+import disks  # noqa: I100
+import engines
+import guests
+import hosts
+
+pytestmark = pytest.mark.xdist_group("mixed")
+long = pytest.mark.skipif(not os.environ.get("HOLDFAST_TEST_LONG"), reason="long: make test-types")
+
+
+def needs(why):
+    return pytest.mark.skipif(bool(why), reason=why)
+
+
+def life(node, start, end, kind="guest", blur=0.01, output=""):
+    return Life(kind, "x", node, (start, start + blur), (end - blur, end), output, start)
+
+
+def found(lives, excuses=()):
+    return [(d.older.node, d.excuse is not None) for d in doubles.doubles(lives, list(excuses))]
+
+
+def test_lives_that_follow_each_other_are_no_double():
+    assert found([life("n1", 0, 5), life("n2", 5, 9), life("n1", 0, 9, "mount")]) == []
+
+
+def test_a_double_is_reported_only_if_it_is_certain():
+    assert found([life("n1", 0, 5), life("n2", 4.9, 9)]) == [("n1", False)]
+    assert found([life("n1", 0, 5, blur=0.1), life("n2", 4.9, 9, blur=0.1)]) == []
+
+
+def test_one_sighting_within_another_life_is_a_double():
+    assert found([life("n1", 0, 5), life("n2", 3, 3.01)]) == [("n1", False)]
+
+
+@pytest.mark.parametrize(("excuses", "excused"), [
+    ([("n1", "guest", 2, 5)], True),
+    ([("n1", "guest", 2, 4.5), ("n1", "guest", 4.4, 6)], True),
+    ([("n1", "guest", 2, 4.5)], False),
+    ([("n1", "guest", 4.5, 6)], False),
+    ([("n1", "guest", 2, 4.3), ("n1", "guest", 4.4, 6)], False),
+    ([("n1", "address", 2, 5)], False),
+    ([("n2", "guest", 2, 5)], False),
+])
+def test_an_excuse_covers_the_whole_double_on_the_older_node(excuses, excused):
+    made = [Excuse(node, (kind,), start, end, "") for node, kind, start, end in excuses]
+    assert found([life("n1", 0, 5), life("n2", 4, 9)], made) == [("n1", excused)]
+
+
+@pytest.mark.parametrize(("outputs", "resumed", "wrong"), [
+    (["1\n2\n3", "\n4\n", "", "5\n", "1\n2\ngoodbye\n"], 2, 0),
+    (["1\n2\n", "3\n4\n", "3\n4\n5\n", "6\n"], 2, 1),
+    (["1\n2\n", "1\n", "3\n"], 0, 1),
+])
+def test_a_guest_boots_or_goes_on_where_it_last_stopped(outputs, resumed, wrong):
+    count, said = doubles.resumes([life("n1", i, i + 1, output=text)
+                                   for i, text in enumerate(outputs)])
+    assert (count, len(said)) == (resumed, wrong)
+
+
+# --------------------------------------------- real doubles, without Holdfast
+
+
+@pytest.fixture(scope="module")
+def pair():
+    if hosts.why_not():
+        pytest.skip(hosts.why_not())
+    with hosts.site(2) as machines:
+        yield [hosts.Host(machine) for machine in machines]
+
+
+def plant(pair, things, start, end):
+    """Has the thing on n1, then on n2, then on both. Gives the words of the doubles, and all
+    lives."""
+    n1, n2 = pair
+    with contextlib.closing(Observer(pair, things, time.monotonic)) as observer:
+        def await_on(*names):
+            for _ in range(3):
+                since = time.monotonic()
+                hosts.wait_for(lambda: any(set(nodes) == set(names)
+                                           for nodes in observer.places(since).values()),
+                               f"it is seen on {names}", 60)
+        observer.start()
+        n1.sh(start)
+        await_on("n1")
+        n1.sh(end)
+        n2.sh(start)
+        await_on("n2")
+        assert found(list(observer.lives)) == []
+        n1.sh(start)
+        await_on("n1", "n2")
+        hosts.wait_for(lambda: found(list(observer.lives)), "the double is found")
+    for host in pair:
+        host.sh(end)
+    return str(next(doubles.doubles(observer.lives, [])))
+
+
+@pytest.mark.parametrize("address", [services.ADDRESS, services.ADDRESS_6])
+def test_one_address_on_two_machines_is_found(pair, address):
+    said = plant(pair, Things([address], None, {}), f"ip address add {address} dev lo",
+                 f"ip address del {address}/{128 if ':' in address else 32} dev lo")
+    assert said.startswith(f"one address on two machines: {address} on n2 and n1")
+
+
+@needs(disks.why_no_disks())
+def test_one_disk_mounted_on_two_machines_is_found(pair):
+    with disks.shared_disk([host.machine for host in pair], megabytes=16) as disk:
+        said = plant(pair, Things([], disk, {}), f"mount -o ro {disk.path} /mnt", "umount /mnt")
+    assert said.startswith("one disk mounted on two machines")
+
+
+@long
+@needs(guests.why_no_guests())
+def test_two_guests_of_one_disk_are_found(pair):
+    guests.give_libvirt(pair)
+    guest = guests.Guest(pair, "g", {"@DIR@/@NAME@.console": "/var/tmp/g"})
+    said = plant(pair, Things([], None, {"/var/tmp/g": ("guest", "g")}),
+                 f"virsh -c qemu:///system create {guest.xml}", "virsh -c qemu:///system destroy g")
+    assert said.startswith("two guests of one disk")
+
+
+@long
+@needs(engines.why_not("podman"))
+def test_one_container_on_two_machines_is_found(pair):
+    for host in pair:
+        engines.Engine(host, "podman")
+    said = plant(pair, Things([], None, {"/var/tmp/box": ("container", "box")}),
+                 f"podman run -d --name box --network none -v /var/tmp:/seen {engines.IMAGE} "
+                 f"/bin/sh -c '{services.BEATS}'", "podman rm -f -t 0 box")
+    assert said.startswith("one container on two machines")
