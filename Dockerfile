@@ -10,8 +10,11 @@ WORKDIR /src
 COPY scripts/deps scripts/deps
 RUN scripts/deps
 COPY . .
+# Of the drivers only those are kept that need neither a library nor a daemon of the machine.
 RUN make -j"$(nproc)" build && make install-programs DESTDIR=/out PREFIX=/usr \
+    && find /out/usr/lib/holdfast/drivers -type f ! -name script ! -name address -delete \
     && strip --strip-debug /out/usr/sbin/* /out/usr/bin/holdfast /out/usr/lib/libclusapi.so.0 \
+       /out/usr/lib/holdfast/drivers/* \
     && install -D scripts/docker-entrypoint /out/usr/lib/holdfast/entrypoint \
     && install -D scripts/docker-health /out/usr/lib/holdfast/health
 # libraft may come from another suite than the rest: the runtime stage takes the

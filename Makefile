@@ -322,7 +322,7 @@ uninstall:
 	@rmdir $(DESTDIR)$(PREFIX)/include/clusapi $(DESTDIR)$(dir $(SAMPLE)) \
 	    $(addprefix $(DESTDIR)$(FAULTS),/faults /chaos /drivers /) 2>/dev/null || true
 
-# `make deb`: three Debian packages in build/deb.
+# `make deb`: four Debian packages in build/deb.
 deb:
 	@scripts/deps --deb
 	@$(MAKE) --no-print-directory -j$$(nproc) MODE=release build
@@ -351,7 +351,7 @@ help:
 	@echo "make bench-sizes  a cluster of 8,192 groups and 65,536 resources: no lease lost, no group Failed"
 	@echo "make bench-processes  1,000 processes on one node: running in 10 s, idle at 3 % of a core"
 	@echo "make bench-ending  how long hundreds of services take to be gone"
-	@echo "make deb        three Debian packages, in build/deb"
+	@echo "make deb        four Debian packages, in build/deb"
 	@echo "make install    to PREFIX=/usr/local; make uninstall takes it away again"
 	@echo "make clean      remove build/"
 

@@ -147,8 +147,9 @@ def test_rotation_signals_a_daemon_and_no_other_program(tmp_path: pathlib.Path) 
 def test_the_packages_are_sound(tmp_path: pathlib.Path) -> None:
     run("scripts/deb", "--version", "0.1.0+test", "--to", tmp_path / "deb")
     debs = sorted((tmp_path / "deb").iterdir())
-    assert [deb.name.split("_")[0] for deb in debs] == ["holdfast", "libclusapi-dev", "libclusapi0"]
-    depends = run("dpkg-deb", "-f", debs[0], "Depends")
+    assert [deb.name.split("_")[0] for deb in debs] == [
+        "holdfast-libvirt", "holdfast", "libclusapi-dev", "libclusapi0"]
+    depends = run("dpkg-deb", "-f", debs[1], "Depends")
     assert re.search(r"libraft0 \(>= 0\.22", depends)
     if shutil.which("lintian"):
         run("lintian", "--fail-on", "error", "--allow-root", *debs)
