@@ -273,7 +273,7 @@ def test_a_straggler_of_a_start_that_was_cut_short_leaves_nothing(node, puppet, 
     puppet.before("start", """rm $me.start; mkfifo $me.fifo
         echo 'test -e $me.up && exit 0
               timeout 0.3 tee $me.fifo </dev/null && sleep 0.2; exit 7' >$me.probe
-        (touch $me.begun; cat $me.fifo; touch $me.up) & wait""")
+        setsid sh -c "touch $me.begun; cat $me.fifo; touch $me.up" & wait""")
     node.holdfast("resource", "online", puppet.name)
     wait_for(puppet.file("begun").exists, "the start has begun")
     if cut_short_by == "cancel":
