@@ -117,14 +117,16 @@ def config(own: Machine, peers: list[Machine], lease_ms: int | None) -> str:
 
 @contextlib.contextmanager
 def cluster(count: int, lease_ms: int | None = ROOMY_LEASE_MS,
-            clients: int = 0) -> Iterator[list[Host]]:
+            clients: int = 0, shared_mounts: bool = False) -> Iterator[list[Host]]:
     """`count` nodes that are Up, then `clients` machines that are no nodes. `lease_ms` None: the
-    default profile's."""
+    default profile's. `shared_mounts`: as systemd makes them on a machine that is no container."""
     with site(count + clients) as machines:
         hosts = [Host(machine) for machine in machines]
         nodes = machines[:count]
         at_once(nodes, lambda machine: Host(machine).install(nodes, lease_ms))
         for host in hosts[:count]:
+            if shared_mounts:
+                host.sh("mount --make-rshared /")
             host.start()
 
         def are_up(host: Host) -> bool:

@@ -67,6 +67,7 @@ class Database:
         node.machine.boot()
         self.disk.plug(node.machine)
         self.journal.powered[node.name] = node
+        node.sh("mount --make-rshared /")
         node.start()
 
     def suffer(self, fault):
@@ -146,7 +147,7 @@ def frozen_machine(database, victim):
 
 @contextlib.contextmanager
 def running(heading):
-    with cluster(3, lease_ms=None, clients=1) as (*nodes, client), \
+    with cluster(3, lease_ms=None, clients=1, shared_mounts=True) as (*nodes, client), \
             shared_disk([node.machine for node in nodes], megabytes=512, mkfs=None) as disk:
         for node in nodes:
             node.write("/usr/local/sbin/fence_test", FENCE_AGENT, 0o755)
@@ -164,7 +165,7 @@ def running(heading):
         database.verify()
 
 
-NATIVE = "## Make the group"
+NATIVE, OCF = "## Make the group", "## The same group of OCF agents"
 
 
 def test_one_round_of_faults():
@@ -174,8 +175,10 @@ def test_one_round_of_faults():
 
 
 @long
-@pytest.mark.parametrize("heading, rounds", [(NATIVE, 3)], ids=["native"])
+@pytest.mark.parametrize("heading, rounds", [(NATIVE, 3), (OCF, 1)], ids=["native", "ocf"])
 def test_many_faults(heading, rounds):
+    if heading == OCF and not os.path.exists("/usr/lib/ocf/resource.d/heartbeat/pgsql"):
+        pytest.skip("resource-agents is not installed")
     with running(heading) as database:
         for fault in (move, power_cut, cut, frozen_node, frozen_machine) * rounds:
             database.suffer(fault)

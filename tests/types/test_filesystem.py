@@ -72,7 +72,7 @@ class Mount:
 
 @pytest.fixture(scope="module")
 def node():
-    with cluster(1) as (n1,):
+    with cluster(1, shared_mounts=True) as (n1,):
         n1.write("/usr/local/sbin/fsck.ext4", GATE, 0o755)
         yield n1
 
@@ -151,7 +151,7 @@ def test_copies_in_other_namespaces_are_unmounted(node, kind, verb, state):
 
 def test_the_machines_mounts_survive_a_chroot_in_it(node, mount):
     mount.do("online", "Online")
-    mount.sh('mount --make-rshared /dev; mkdir "$D/dev"; mount --rbind /dev "$D/dev"')
+    mount.sh('mkdir "$D/dev"; mount --rbind /dev "$D/dev"')
     mount.do("offline", "Offline")
     node.sh("findmnt /dev/pts")
 
