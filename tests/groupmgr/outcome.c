@@ -62,18 +62,54 @@ static void run_stubbornly(struct world *w, struct tally *tally)
         cr_assert_lt(++steps, STEPS_MAX, "%s", world_story(w));
 }
 
+/* Apply a call that stops or starts something. throw_any() makes too few. */
+static void call_any(struct world *w, struct dice *d)
+{
+    static const char *const of_groups[] = {"online",  "online", "online",
+                                            "offline", "move",   "cancel"};
+    static const char *const of_resources[] = {"stop", "bring", "restart", "fail"};
+    unsigned group = 1 + (unsigned)roll(d, 2), resource = 1 + (unsigned)roll(d, 9);
+    char node = (char)('A' + roll(d, 4));
+
+    switch (roll(d, 12)) {
+    case 0:
+        world_do(w, "pause %c drain flags %u", node, 4 * (unsigned)roll(d, 2));
+        break;
+    case 1:
+    case 2:
+        world_do(w, "resume %c flags %u", node, (unsigned)roll(d, 3));
+        break;
+    case 3:
+        world_do(w, "move g%u to %c flags 4", group, node);
+        break;
+    case 4:
+        world_do(w, "stop r%u flags %u", resource, 2 * (unsigned)roll(d, 4));
+        break;
+    case 5:
+    case 6:
+        world_do(w, "%s r%u", of_resources[roll(d, 4)], resource);
+        break;
+    default:
+        world_do(w, "%s g%u", of_groups[roll(d, 6)], group);
+    }
+}
+
 static void play(uint64_t seed, struct tally *tally)
 {
     struct dice d = {seed};
     struct world w;
     struct throw t;
 
-    world_setup(&w, "A B C D");
-    for (unsigned i = 0; i < 1000; i++) {
+    world_setup(&w, "A B C D; g1 prefers A B: r1 r2>r1 r3>r2 r4>r1 r5; g2: r6 r7 r8 r9>r8");
+    world_do(&w, "needs r8 [r6] or [r7]");
+    world_do(&w, "set g1 AutoFailbackType 1");
+    for (unsigned i = 0; i < 500; i++) {
         bytes_clear(&w.story);
         throw_any(w.cluster, &d, &t);
         world_apply(&w, &t.cmd);
-        if (roll(&d, 8) == 0)
+        if (roll(&d, 2) == 0)
+            call_any(&w, &d);
+        if (roll(&d, 4) == 0)
             stay_one(&w, tally);
         if (roll(&d, 4) == 0)
             world_step(&w);
@@ -91,7 +127,7 @@ Test(outcome, every_operation_ends_although_handlers_stay_online)
 {
     struct tally tally = {0};
 
-    for (uint64_t seed = 1; seed <= 30; seed++)
+    for (uint64_t seed = 1; seed <= 12; seed++)
         play(seed, &tally);
     cr_assert_gt(tally.stayed, 20);
     cr_assert_gt(tally.terminated, 5);

@@ -312,6 +312,8 @@ static void judge_group(const struct group *g, bool strictly)
         if ((r->state == RESOURCE_ONLINE) != runs)
             fail("at rest %s is %s, and on n%u it %s", r->name, resource_state_name(r->state),
                  g->owner, runs ? "runs" : "does not run");
+        if (r->obstacle != NULL)
+            fail("at rest the end of %s still %s", r->name, r->obstacle);
         if (strictly && wanted && g->persistent_online && r->state != RESOURCE_ONLINE &&
             !is_excused(r) && !waits_for_place(g))
             fail("at rest %s is wanted online and is %s", r->name, resource_state_name(r->state));

@@ -23,6 +23,7 @@ enum feature {
     FEATURE_BACKLOG,
     FEATURE_MOMENTS,
     FEATURE_SILENT,
+    FEATURE_OUTCOMES,
     FEATURES
 };
 
@@ -31,13 +32,13 @@ static struct {
     unsigned per_mille; /* Of the histories. */
     bool on;
 } features[FEATURES] = {
-    [FEATURE_LATE] = {"late", 500, true},       [FEATURE_HELD] = {"held", 300, true},
-    [FEATURE_RETIMED] = {"retimed", 200, true}, [FEATURE_RESTORED] = {"restored", 200, true},
-    [FEATURE_MEMBERS] = {"members", 200, true}, [FEATURE_RECOVERED] = {"recovered", 150, true},
-    [FEATURE_IMAGED] = {"imaged", 150, true},   [FEATURE_UNDATED] = {"undated", 300, true},
-    [FEATURE_PAIR] = {"pair", 100, true},       [FEATURE_KILLS] = {"kills", 250, true},
-    [FEATURE_BACKLOG] = {"backlog", 100, true}, [FEATURE_MOMENTS] = {"moments", 150, true},
-    [FEATURE_SILENT] = {"silent", 80, true},
+    [FEATURE_OUTCOMES] = {"outcomes", 500, true},   [FEATURE_LATE] = {"late", 500, true},
+    [FEATURE_HELD] = {"held", 300, true},           [FEATURE_RETIMED] = {"retimed", 200, true},
+    [FEATURE_RESTORED] = {"restored", 200, true},   [FEATURE_MEMBERS] = {"members", 200, true},
+    [FEATURE_RECOVERED] = {"recovered", 150, true}, [FEATURE_IMAGED] = {"imaged", 150, true},
+    [FEATURE_UNDATED] = {"undated", 300, true},     [FEATURE_PAIR] = {"pair", 100, true},
+    [FEATURE_KILLS] = {"kills", 250, true},         [FEATURE_BACKLOG] = {"backlog", 100, true},
+    [FEATURE_MOMENTS] = {"moments", 150, true},     [FEATURE_SILENT] = {"silent", 80, true},
 };
 
 bool feature_switch_on(const char *name)
@@ -138,6 +139,8 @@ void profile_choose(struct profile *s, uint64_t seed)
     if (has_feature(seed, FEATURE_PAIR))
         pair_choose(s);
     s->backlog_us = has_feature(seed, FEATURE_BACKLOG) ? backlog_us_choose(seed) : 0;
+    s->stays = has_feature(seed, FEATURE_OUTCOMES) ? (unsigned)rng_range(&r, 50, 700) : 0;
+    s->ends = has_feature(seed, FEATURE_OUTCOMES) ? (unsigned)rng_range(&r, 0, 200) : 0;
 }
 
 static unsigned some_node(struct rng *r, const struct profile *s)

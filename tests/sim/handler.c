@@ -57,6 +57,8 @@ enum { BEGUN_SLOTS = 1024 };
 
 static struct begun begun[MACHINES_MAX + 1][BEGUN_SLOTS]; /* By machine, and by resource id. */
 static struct running *all;
+/* What handlers have said at any time, by machine and resource id: bits by enum handler_status. */
+static unsigned said[MACHINES_MAX + 1][BEGUN_SLOTS];
 static struct token *tokens;
 static struct {
     char name[NAME_MAX_];
@@ -216,6 +218,7 @@ void truth_release(void)
 {
     while (all != NULL)
         truth_end(all);
+    memset(said, 0, sizeof said);
     truth_forget_tokens();
     truth_heal();
 }
@@ -304,8 +307,15 @@ static bool chance(unsigned per_mille)
     return yes && !sim.calm;
 }
 
+/* Draws nothing if `per_mille` is 0, so that histories without the feature stay as they were. */
+static bool feature_chance(unsigned per_mille)
+{
+    return per_mille > 0 && chance(per_mille);
+}
+
 static void status(struct handler *h, enum handler_status s, uint32_t code, const char *words)
 {
+    said[sim.current->machine->id][h->context->id % BEGUN_SLOTS] |= 1u << s;
     h->context->events->status(s, code, words, h->context->data);
 }
 
@@ -389,6 +399,16 @@ static void on_death(uv_timer_t *t)
     status(h, HANDLER_FAILED, ERROR_RESOURCE_FAILED, "its process ended");
 }
 
+static void on_end(uv_timer_t *t)
+{
+    struct handler *h = t->data;
+
+    if (sim.calm)
+        return;
+    h->online = false;
+    status(h, HANDLER_ENDED, 0, "it has shut itself down");
+}
+
 static void fail_now(void *arg)
 {
     const struct wish *w = arg;
@@ -430,6 +450,8 @@ static void on_online(uv_timer_t *t)
     h->online = true;
     if (chance(sim.profile.dies))
         uv_timer_start(&h->step, on_death, rng_range(script(), 200, 20000), 0);
+    else if (feature_chance(sim.profile.ends))
+        uv_timer_start(&h->step, on_end, rng_skewed(script(), 1, 20000), 0);
     if (chance(sim.profile.locks)) {
         h->locked = true;
         h->context->events->locked(true, h->context->data);
@@ -467,6 +489,14 @@ static void on_offline(uv_timer_t *t)
 {
     struct handler *h = t->data;
 
+    if (feature_chance(sim.profile.stays)) {
+        stop_timers(h);
+        h->online = true;
+        if (chance(sim.profile.dies))
+            uv_timer_start(&h->step, on_death, rng_skewed(script(), 1, 20000), 0);
+        status(h, HANDLER_STAYS_ONLINE, ERROR_DISK_FULL, "cannot save its state");
+        return;
+    }
     if (chance(sim.profile.offline_fails)) {
         stop_timers(h);
         status(h, HANDLER_FAILED, ERROR_RESOURCE_FAILED, "did not go down");
@@ -483,6 +513,9 @@ static void handler_offline(struct handler *h, const uint8_t *instructions, size
 
     (void)instructions;
     (void)len;
+    if (h->context->destination != NULL && strcmp(h->context->destination, h->context->node) == 0)
+        fail("%s is to move from %s to %s", h->context->resource, h->context->node,
+             h->context->destination);
     h->online = false;
     begin(h, rng_skewed(script(), 2, sim.profile.slow_ms_max), hangs, on_offline);
 }
@@ -495,6 +528,13 @@ static void on_terminated(uv_timer_t *t)
     status(h, HANDLER_OFFLINE, 0, "");
 }
 
+static void on_slow_end(uv_timer_t *t)
+{
+    const struct handler *h = t->data;
+
+    h->context->events->note("waits for its process", h->context->data);
+}
+
 /* What can be killed is gone within the guard of a lease. */
 static void handler_terminate(struct handler *h)
 {
@@ -504,6 +544,8 @@ static void handler_terminate(struct handler *h)
     stop_timers(h);
     h->online = false;
     h->running->ending = true;
+    if (feature_chance(sim.profile.stays))
+        uv_timer_start(&h->progress, on_slow_end, 1, 1);
     if (h->running->outlives && over && chance(300))
         return; /* Nothing but a reset ends it. */
     uv_timer_start(&h->step, on_terminated, rng_range(script(), 1, sim.profile.guard_ms / 2), 0);
@@ -543,6 +585,11 @@ bool truth_runs(uint64_t resource, uint32_t node)
         if (r->resource == resource && r->machine == host_of(node))
             return true;
     return false;
+}
+
+bool truth_has_said(uint64_t resource, uint32_t node, enum handler_status status)
+{
+    return (said[host_of(node)->id][resource % BEGUN_SLOTS] & 1u << status) != 0;
 }
 
 bool truth_runs_anything(uint32_t node)

@@ -141,21 +141,40 @@ static void judge_promise(const struct resource *r, const struct event *e)
              e->index, r->name, t->index);
 }
 
+/* A resource has stayed online, or has ended by itself. */
+static void judge_outcome(const struct cluster *c, const struct resource *r, const struct event *e)
+{
+    bool stays = e->cause == CAUSE_STAYED_ONLINE;
+
+    if (cluster_level(c) < OUTCOMES_LEVEL ||
+        !truth_has_said(r->id, e->node, stays ? HANDLER_STAYS_ONLINE : HANDLER_ENDED))
+        fail("[%" PRIu64 "] %s: %s, without its handler's word or below the level", e->index,
+             r->name, cause_name(e->cause));
+    if (stays && cluster_node(c, e->node)->leaving)
+        fail("[%" PRIu64 "] %s stays on n%u, which is about to stop", e->index, r->name, e->node);
+    if (stays) /* The offline has failed, and what it said is taken back. */
+        forget_told(r->group->id);
+}
+
 static void judge_resource(const struct cluster *c, const struct event *e)
 {
     const struct resource *r = cluster_resource(c, e->id);
 
     if (r == NULL || e->from == e->to)
         return;
+    if ((e->cause == CAUSE_STAYED_ONLINE && e->to == RESOURCE_ONLINE) ||
+        e->cause == CAUSE_ENDED_ITSELF)
+        judge_outcome(c, r, e);
     judge_promise(r, e);
     /* One that was started without being wanted from now on (flag 2) comes back
      * after its provider has failed: it is not started anew. */
     if (e->to == RESOURCE_ONLINE_PENDING && !is_wanted(r) && e->cause != CAUSE_REQUESTED_ONLINE &&
-        e->cause != CAUSE_PROVIDER_FAILED)
+        e->cause != CAUSE_PROVIDER_FAILED && e->cause != CAUSE_PROVIDER_ENDED)
         fail("[%" PRIu64 "] %s is started though it is wanted offline, cause %s", e->index, r->name,
              cause_name(e->cause));
     if ((e->to == RESOURCE_OFFLINE || e->to == RESOURCE_FAILED) &&
-        (e->cause == CAUSE_REPORTED || e->cause == CAUSE_FAILED) &&
+        (e->cause == CAUSE_REPORTED || e->cause == CAUSE_FAILED ||
+         e->cause == CAUSE_ENDED_ITSELF) &&
         truth_runs(r->id, r->group->owner))
         fail("[%" PRIu64 "] %s is reported as ended on n%u, and runs there", e->index, r->name,
              r->group->owner);

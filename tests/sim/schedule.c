@@ -87,6 +87,8 @@ static const struct {
     NUMBER(recovered),
     NUMBER(backlog_us),
     NUMBER(moments),
+    NUMBER(stays),
+    NUMBER(ends),
 };
 #undef NUMBER
 enum { NUMBERS = sizeof numbers / sizeof numbers[0] };
@@ -141,6 +143,7 @@ bool schedule_read(struct schedule *s, FILE *from)
             s->profile.recovered = 0;
             s->profile.backlog_us = 0;
             s->profile.moments = 0;
+            s->profile.stays = s->profile.ends = 0;
             continue;
         }
         if (sscanf(line, "profile %31s %u", name, &value) == 2) {

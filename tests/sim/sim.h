@@ -148,6 +148,8 @@ struct profile {
     unsigned recovered;  /* 1: a majority is lost, and an operator goes on without it. */
     unsigned backlog_us; /* Longer is a turn that applies what waits in the log. */
     unsigned moments;    /* 1: leaders fail at the worst moment (moment.c). */
+    /* Per mille: stops at which a resource stays online; lives that end by themselves. */
+    unsigned stays, ends;
 };
 
 struct sim {

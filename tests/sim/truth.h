@@ -5,6 +5,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "resources/types/handler.h"
+
 /* Of a node, by its id: on its machine. */
 bool truth_runs(uint64_t resource, uint32_t node);
 bool truth_runs_anything(uint32_t node);
@@ -16,5 +18,7 @@ void truth_forget_tokens(void);
 /* Something there is on its way up or down, maybe without the state's knowing: what a lost
  * lease with a TerminateBudget left is reported only when it has ended. */
 bool truth_is_under_way(uint32_t machine);
+/* Return whether a handler of the resource has ever reported `status` on that node. */
+bool truth_has_said(uint64_t resource, uint32_t node, enum handler_status status);
 
 #endif
