@@ -148,6 +148,8 @@ int run_node_show(struct cli *cli)
                                text_field(a, node, "exposed")));
     add_gaps(&t, a, node);
     add_policy(&t, a, node);
+    if (text_is_known(text_field(a, node, "trouble")))
+        pairs_add(&t, "trouble", text_field(a, node, "trouble"));
     table_print(&t, cli);
     table_release(&t);
     return CLI_DONE;

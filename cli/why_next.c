@@ -135,6 +135,16 @@ static unsigned tell_fencing(const struct story *s)
     return waits;
 }
 
+static unsigned tell_obstacle(const struct story *s)
+{
+    const struct value *obstacle = value_get_map(s->group, "obstacle");
+
+    if (obstacle != NULL)
+        fprintf(s->out, "  it goes on when %s has ended resource %s\n",
+                text_field(s->a, s->group, "owner"), text_field(s->a, obstacle, "resource"));
+    return obstacle != NULL;
+}
+
 /* Returns whether to suggest `group online`. An operator who has removed the cause need not wait
  * for the next planned event. Do not suggest the command if that event would come before the
  * operator has typed it. */
@@ -170,6 +180,7 @@ void why_tell_next(struct story *s)
         fprintf(s->out, "  %s: %s\n", text_in(s->a, s->now_ms, s->plans[i].at_ms),
                 s->plans[i].text);
     told += tell_fencing(s);
+    told += tell_obstacle(s);
     if (operation != NULL && value_is_true(operation, "queued")) {
         fprintf(s->out, "  the %s that waits begins when that has changed: %s\n",
                 text_field(s->a, operation, "kind"), text_field(s->a, operation, "wait_text"));

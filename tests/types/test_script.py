@@ -1,8 +1,11 @@
 """Generic Script, and with it what all types with a driver have in common."""
 import itertools
+import os
+import re
+import textwrap
 
 import pytest
-from hosts import cluster, wait_for
+from hosts import TOP, cluster, wait_for
 
 # A file stands for what the script has in the machine, a sleep for its daemon.
 SCRIPT = """#!/bin/sh
@@ -151,3 +154,45 @@ def test_what_it_has_left_is_undone_whoever_is_killed(node, service, victims):
     wait_for(lambda: "terminate" in service.calls(), "it is terminated")
     assert not set(daemons) & set(service.daemons())
     node.wait("node", "n1", "Up")
+
+
+def test_the_page_s_example_runs_and_learns_its_destination():
+    page = (TOP / "docs/types/script.md").read_text()
+    install, create = map(textwrap.dedent, re.findall(r"(?:^    .*\n)+", page, re.MULTILINE)[:2])
+    record = """sed -i '1a echo $1 $HOLDFAST_DESTINATION >>/tmp/calls' /usr/local/bin/site"""
+    with cluster(2) as nodes:
+        for node in nodes:
+            node.sh(install + record)
+        nodes[0].sh(create)
+        source, target = sorted(nodes, key=lambda n: not n.path("/run/sites").exists())
+        source.holdfast("group", "move", "shop", "--wait")
+        assert [n.path("/run/sites/site.conf").is_symlink() for n in (source, target)] == [False, True]
+        source.holdfast("group", "offline", "shop", "--wait")
+        assert f"offline {target.name}" in source.path("/tmp/calls").read_text().splitlines()
+        assert "offline" in target.path("/tmp/calls").read_text().splitlines()
+
+
+@pytest.mark.skipif(not os.environ.get("HOLDFAST_TEST_LONG"), reason="long: make test-types")
+def test_a_node_whose_new_monitor_cannot_end_a_leftover_says_so(node, service):
+    service.online()
+    service.file("terminate").write_text("exit 1")
+    pids = " ".join(str(pid) for pid in node.pids("holdfast-monitor|hf-guardian|drivers/script"))
+    node.sh(f"kill -STOP {pids}; kill -KILL {pids}")
+    wait_for(lambda: "must first end" in node.machine.try_run("holdfast", "why", "n1").stdout,
+             "it says why it has no monitor")
+    service.file("terminate").unlink()
+    wait_for(lambda: (node.ask("node", "show", "n1") or {}).get("trouble", "") is None, "it is over")
+
+
+@pytest.mark.skipif(not os.environ.get("HOLDFAST_TEST_LONG"), reason="long: make test-types")
+def test_what_has_stayed_online_ends_with_the_lease_under_a_frozen_monitor():
+    with cluster(1, lease_ms=3000) as (node,):
+        node.write("/tmp/script", SCRIPT, 0o755)
+        service = Service(node)
+        node.holdfast("resource", "set", service.name, "TerminateBudget=600000")
+        service.online()
+        service.file("offline").write_text("exit 75")
+        assert node.ask("resource", "offline", service.name, "--wait") is None
+        node.sh("kill -STOP $(cat /var/lib/holdfast/monitor.pid)")
+        # A guardian that still believed in the stop would wait for the whole budget.
+        wait_for(lambda: not service.daemons(), "its guardian has ended it", 60)
