@@ -173,7 +173,7 @@ void resource_ends(struct cluster *c, struct resource_record *r, const char *tex
 {
     const struct group *g = r->resource.group;
 
-    if ((r->plan & PLAN_STOP) != 0) { /* It was to stop anyway: go on with the plan. */
+    if ((r->plan & PLAN_STOP) != 0) { /* A stop was planned anyway: go on with the plan. */
         resource_enter_outcome(c, r, CAUSE_ENDED_ITSELF, 0, text);
         return;
     }

@@ -166,7 +166,8 @@ def test_the_page_s_example_runs_and_learns_its_destination():
         nodes[0].sh(create)
         source, target = sorted(nodes, key=lambda n: not n.path("/run/sites").exists())
         source.holdfast("group", "move", "shop", "--wait")
-        assert [n.path("/run/sites/site.conf").is_symlink() for n in (source, target)] == [False, True]
+        assert not source.path("/run/sites/site.conf").is_symlink()
+        assert target.path("/run/sites/site.conf").is_symlink()
         source.holdfast("group", "offline", "shop", "--wait")
         assert f"offline {target.name}" in source.path("/tmp/calls").read_text().splitlines()
         assert "offline" in target.path("/tmp/calls").read_text().splitlines()
@@ -181,7 +182,8 @@ def test_a_node_whose_new_monitor_cannot_end_a_leftover_says_so(node, service):
     wait_for(lambda: "must first end" in node.machine.try_run("holdfast", "why", "n1").stdout,
              "it says why it has no monitor")
     service.file("terminate").unlink()
-    wait_for(lambda: (node.ask("node", "show", "n1") or {}).get("trouble", "") is None, "it is over")
+    wait_for(lambda: (node.ask("node", "show", "n1") or {}).get("trouble", "") is None,
+             "it has a monitor")
 
 
 @pytest.mark.skipif(not os.environ.get("HOLDFAST_TEST_LONG"), reason="long: make test-types")
