@@ -126,7 +126,10 @@ bool type_read(const struct value *v, struct arena *a, struct type *ret)
         if (!read_property(&list->items[i], a, &properties[i]))
             return false;
     t.properties = properties;
-    t.property_count = list->len;
+    /* Properties are found by name, so a second one of a name would be read as the first. */
+    for (; t.property_count < list->len; t.property_count++)
+        if (type_find_property(&t, properties[t.property_count].name) != NULL)
+            return false;
     *ret = t;
     return true;
 }
