@@ -65,7 +65,7 @@ LIBS_NODE    := -lraft -linih -lz
 DRIVER_NAMES := $(patsubst resources/types/%/driver.c,%,$(wildcard resources/types/*/driver.c))
 DRIVERS      := $(addprefix $(BUILD)/drivers/,$(DRIVER_NAMES))
 DRIVER_KIT   := $(call objects,$(wildcard resources/driver/*.c resources/run/hold*.c) $(TYPES_DATA) \
-    $(addprefix resources/run/,cgroup.c exec.c netlink.c realtime.c self.c tree.c) net/msgpack.c net/msgpack_scan.c)
+    $(addprefix resources/run/,cgroup.c cgroup_limits.c exec_user.c netlink.c realtime.c self.c tree.c) net/msgpack.c net/msgpack_scan.c)
 driver_own   = $(call objects,$(filter-out %/type.c,$(wildcard resources/types/$(1)/*.c)))
 driver_flags = $(if $(wildcard resources/types/$(1)/libs),$(shell pkg-config $(2) $(file <resources/types/$(1)/libs)))
 
@@ -149,7 +149,8 @@ $(BUILD)/tests/unit-consensus: $(call tests_of,consensus) $(CONSENSUS) $(NET) $(
 $(BUILD)/tests/log-lives: $(call tests_of,log_lives) $(CONSENSUS) $(NET) $(BASE)
 	@$(if $(V),,echo "  LINK  $@")
 	$(Q)$(CC) $(LDFLAGS) -o $@ $^ $(LIBS_NODE) $(LIBS_NET) $(LIBS_BASE)
-$(BUILD)/tests/unit-resources: $(call tests_of,resources) $(RESOURCES) $(NET) $(BASE) | $(BUILD)/holdfast-monitor $(DRIVERS)
+$(BUILD)/tests/unit-resources: $(call tests_of,resources) $(RESOURCES) $(NET) $(BASE) \
+        $(call objects,resources/driver/driver.c resources/driver/program.c) | $(BUILD)/holdfast-monitor $(DRIVERS)
 	@$(if $(V),,echo "  LINK  $@")
 	$(Q)$(CC) $(LDFLAGS) -o $@ $^ -lcriterion $(LIBS_NET) $(LIBS_BASE)
 $(BUILD)/tests/unit-node: $(call tests_of,node) $(NODE) $(CONSENSUS) $(RESOURCES) $(GROUPMGR) $(NET) $(BASE)
@@ -183,6 +184,10 @@ $(BUILD)/tests/corpus-msgpack: $(BUILD)/tests/fuzz/msgpack.o $(BUILD)/tests/fuzz
 $(BUILD)/tests/corpus-command $(BUILD)/tests/corpus-apply: $(BUILD)/tests/corpus-%: \
         $(BUILD)/tests/fuzz/%.o $(BUILD)/tests/fuzz/run_corpus.o $(GROUPMGR) $(BASE) \
         $(call objects,net/msgpack.c net/msgpack_scan.c)
+	@$(if $(V),,echo "  LINK  $@")
+	$(Q)$(CC) $(LDFLAGS) -o $@ $^ $(LIBS_CLIENT) $(LIBS_BASE)
+$(BUILD)/tests/corpus-type: $(BUILD)/tests/fuzz/type.o $(BUILD)/tests/fuzz/run_corpus.o $(BASE) \
+                            $(call objects,$(TYPES_DATA) net/msgpack.c net/msgpack_scan.c)
 	@$(if $(V),,echo "  LINK  $@")
 	$(Q)$(CC) $(LDFLAGS) -o $@ $^ $(LIBS_CLIENT) $(LIBS_BASE)
 $(BUILD)/tests/corpus-expression: $(BUILD)/tests/fuzz/expression.o $(BUILD)/tests/fuzz/run_corpus.o $(BASE) \

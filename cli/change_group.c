@@ -154,7 +154,8 @@ static void tell_unready(struct cli *cli)
             continue;
         fprintf(cli->io->err,
                 "! --return-on-error sees only failures before the group is Online, and %s is "
-                "Online as soon as it is started: give it a ReadyCommand\n",
+                "Online as soon as it is started: give it a ReadyCommand, or another "
+                "sign of readiness that its type has\n",
                 text_field(&cli->arena, &resources->items[i], "name"));
         return;
     }

@@ -167,10 +167,26 @@ static bool is_starting(const struct value *r)
 
 static void tell_readiness(const struct story *s, const struct value *r)
 {
-    const char *command = text_field(s->a, value_get_map(r, "properties"), "ReadyCommand");
+    static const struct {
+        const char *property, *condition;
+        bool is_switch;
+    } ways[] = {
+        {"OneShot", "its CommandLine exits with 0", true},
+        {"ReadyNotify", "it sends READY=1 by sd_notify", true},
+        {"ReadyTcp", "its ReadyTcp takes connections", false},
+        {"ReadyHttp", "its ReadyHttp answers with a status from 200 to 399", false},
+        {"ReadyCommand", "its ReadyCommand exits with 0", false},
+    };
+    const struct value *properties = value_get_map(r, "properties");
 
-    if (text_is_known(command))
-        fprintf(s->out, "    It is Online once its ReadyCommand exits with 0: %s\n", command);
+    for (size_t i = 0; i < sizeof ways / sizeof ways[0]; i++) {
+        const char *text = text_field(s->a, properties, ways[i].property);
+
+        if (ways[i].is_switch && strcmp(text, "1") == 0)
+            fprintf(s->out, "    It is Online once %s\n", ways[i].condition);
+        else if (!ways[i].is_switch && text_is_known(text))
+            fprintf(s->out, "    It is Online once %s: %s\n", ways[i].condition, text);
+    }
 }
 
 /* If the resource's node is down and may still be stopping the resource, say so. */

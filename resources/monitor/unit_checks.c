@@ -56,7 +56,7 @@ void unit_plan_checks(struct unit *u)
  * but without a time limit. */
 void unit_pause_checks(struct unit *u)
 {
-    u->unwatched = true;
+    u->unwatched = u->life->context.unwatched = true;
     uv_timer_stop(&u->looks_alive);
     uv_timer_stop(&u->is_alive);
     if (u->check != CHECK_NONE)
@@ -65,7 +65,7 @@ void unit_pause_checks(struct unit *u)
 
 void unit_resume_checks(struct unit *u)
 {
-    u->unwatched = false;
+    u->unwatched = u->life->context.unwatched = false;
     if (u->check != CHECK_NONE)
         unit_arm_limit(u);
     unit_plan_checks(u);

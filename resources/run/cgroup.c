@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "base/memory.h"
+#include "resources/run/cgroup_limits.h"
 
 char *cgroup_path_of(pid_t pid)
 {
@@ -49,17 +50,49 @@ char *cgroup_mount_point(void)
     return point;
 }
 
-/* Write `text` to the file `name` in `folder`; false if that fails. */
-static bool write_file(const char *folder, const char *name, const char *text)
+static int open_file(const char *folder, const char *name, int flags)
 {
     char path[4096];
-    ssize_t n;
-    int fd, len;
+    int len = snprintf(path, sizeof path, "%s/%s", folder, name);
 
-    len = snprintf(path, sizeof path, "%s/%s", folder, name);
-    if (len < 0 || (size_t)len >= sizeof path)
+    errno = ENAMETOOLONG;
+    return len < 0 || (size_t)len >= sizeof path ? -1 : open(path, flags | O_CLOEXEC);
+}
+
+bool cgroup_read(const char *folder, const char *name, char *text, size_t size)
+{
+    int fd = open_file(folder, name, O_RDONLY);
+    ssize_t n;
+
+    if (fd < 0)
         return false;
-    fd = open(path, O_WRONLY | O_CLOEXEC);
+    n = read(fd, text, size - 1);
+    close(fd);
+    text[n > 0 ? n : 0] = '\0';
+    return n >= 0;
+}
+
+size_t cgroup_count_tasks(const char *path)
+{
+    int fd = open_file(path, "cgroup.threads", O_RDONLY);
+    char part[4096];
+    size_t count = 0;
+    ssize_t n;
+
+    if (fd < 0)
+        return 0;
+    while ((n = read(fd, part, sizeof part)) > 0)
+        for (ssize_t i = 0; i < n; i++)
+            count += part[i] == '\n';
+    close(fd);
+    return count;
+}
+
+bool cgroup_write(const char *folder, const char *name, const char *text)
+{
+    int fd = open_file(folder, name, O_WRONLY);
+    ssize_t n;
+
     if (fd < 0)
         return false;
     n = write(fd, text, strlen(text));
@@ -104,12 +137,12 @@ bool cgroup_make(const char *path)
 
 bool cgroup_enter(const char *path)
 {
-    return write_file(path, "cgroup.procs", "0");
+    return cgroup_write(path, "cgroup.procs", "0");
 }
 
 void cgroup_kill(const char *path)
 {
-    write_file(path, "cgroup.kill", "1");
+    cgroup_write(path, "cgroup.kill", "1");
 }
 
 bool cgroup_remove(const char *path)
@@ -124,9 +157,9 @@ static void remove_patiently(const char *path)
         usleep(10000);
 }
 
-unsigned cgroup_sweep(const char *own, const char *prefix)
+static unsigned sweep_in(const char *home, const char *prefix)
 {
-    DIR *folder = opendir(own);
+    DIR *folder = opendir(home);
     const struct dirent *entry;
     unsigned count = 0;
 
@@ -137,12 +170,26 @@ unsigned cgroup_sweep(const char *own, const char *prefix)
 
         if (strncmp(entry->d_name, prefix, strlen(prefix)) != 0)
             continue;
-        path = xasprintf("%s/%s", own, entry->d_name);
+        path = xasprintf("%s/%s", home, entry->d_name);
         cgroup_kill(path);
         remove_patiently(path);
         free(path);
         count++;
     }
     closedir(folder);
+    return count;
+}
+
+unsigned cgroup_sweep(const char *own, const char *prefix)
+{
+    unsigned count = sweep_in(own, prefix);
+
+    for (unsigned i = 0; i < LIMIT_COUNT; i++) {
+        char *home = cgroup_limits_home(own, (enum cgroup_limit)i);
+
+        if (home != NULL)
+            sweep_in(home, prefix);
+        free(home);
+    }
     return count;
 }

@@ -18,6 +18,11 @@ char *cgroup_path_of(pid_t pid);
 char *cgroup_own(void);
 
 bool cgroup_make(const char *path);
+/* Read the beginning of the file `name` in `folder`, or write to it. False with errno. */
+bool cgroup_read(const char *folder, const char *name, char *text, size_t size);
+bool cgroup_write(const char *folder, const char *name, const char *text);
+/* Count the processes and threads in the cgroup itself; 0 if that cannot be read. */
+size_t cgroup_count_tasks(const char *path);
 /* Move the calling process into the cgroup. */
 bool cgroup_enter(const char *path);
 /* Send SIGKILL to all processes in the cgroup and below it. */
@@ -25,7 +30,8 @@ void cgroup_kill(const char *path);
 /* Remove the cgroup. Fails while something runs in it. A missing one counts as removed. */
 bool cgroup_remove(const char *path);
 /* Kill and remove all cgroups in folder `own` whose names begin with `prefix`: earlier monitors
- * have left them behind. Returns how many there were. */
+ * have left them behind. Returns how many there were. Does the same where the cgroups of
+ * limits are (cgroup_limits.h). */
 unsigned cgroup_sweep(const char *own, const char *prefix);
 
 #endif

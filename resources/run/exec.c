@@ -2,35 +2,38 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <grp.h>
+#include <inttypes.h>
 #include <linux/capability.h>
 #include <linux/close_range.h>
-#include <pwd.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/prctl.h>
+#include <sys/socket.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include "resources/run/cgroup.h"
+#include "resources/run/environment_file.h"
 #include "resources/run/guardian_link.h"
+#include "resources/run/probe.h"
 #include "resources/run/realtime.h"
+#include "resources/run/rlimits.h"
 #include "resources/run/self.h"
 
-static void child_fail(int report, enum guardian_stage stage)
+static _Noreturn void child_fail(const struct exec_order *o, enum guardian_stage stage,
+                                 unsigned item)
 {
-    int words[2] = {(int)stage, errno};
+    const struct guardian_message m = {
+        .news = GUARDIAN_NOT_STARTED, .value = (int32_t)stage, .detail = errno, .item = item};
+    char text[512];
 
-    if (report >= 0 && write(report, words, sizeof words) > 0)
+    if (o->report >= 0 && write(o->report, &m, sizeof m) > 0)
         _exit(127);
     /* READY, STOP and CHECK have no pipe to report to: write to their output. */
-    dprintf(2, "holdfast: cannot %s: %s\n",
-            stage == STAGE_DIRECTORY ? "change to the working directory"
-            : stage == STAGE_USER    ? "become the user"
-                                     : "run the program",
-            strerror(errno));
+    guardian_describe_stage(o->plan, &m, text, sizeof text);
+    dprintf(2, "holdfast: %s\n", text);
     _exit(127);
 }
 
@@ -52,28 +55,6 @@ static void child_drop_ambient(void)
 {
     prctl(PR_CAP_AMBIENT, PR_CAP_AMBIENT_LOWER, CAP_IPC_LOCK, 0, 0);
     prctl(PR_CAP_AMBIENT, PR_CAP_AMBIENT_LOWER, CAP_SYS_NICE, 0, 0);
-}
-
-bool exec_become_user(const char *user)
-{
-    const struct passwd *account;
-
-    errno = 0;
-    account = getpwnam(user);
-    if (account == NULL) {
-        if (errno == 0)
-            errno = ENOENT;
-        return false;
-    }
-    /* Without root, a process can only stay the user that it is. */
-    bool is_already = account->pw_uid == geteuid() && geteuid() != 0;
-    if (!is_already && (initgroups(account->pw_name, account->pw_gid) != 0 ||
-                        setgid(account->pw_gid) != 0 || setuid(account->pw_uid) != 0))
-        return false;
-    setenv("USER", account->pw_name, 1);
-    setenv("LOGNAME", account->pw_name, 1);
-    setenv("HOME", account->pw_dir, 1);
-    return true;
 }
 
 /* Replace the whole environment. Comes before getpwnam(), which may read it. */
@@ -98,16 +79,92 @@ static void child_tell_main(pid_t main)
 static void child_run_driver(const struct exec_order *o)
 {
     const char *program = o->plan->commands[o->command];
+    struct exec_order moved = *o;
     /* Any of the three may have the number that another one is to get: move them away first. */
-    int report = fcntl(o->report, F_DUPFD_CLOEXEC, GUARDIAN_DRIVER_HOLDS + 1);
     int link = fcntl(o->plan->driver->link_fd, F_DUPFD_CLOEXEC, GUARDIAN_DRIVER_HOLDS + 1);
     int holds = fcntl(o->plan->driver->holds_fd, F_DUPFD_CLOEXEC, GUARDIAN_DRIVER_HOLDS + 1);
 
+    moved.report = fcntl(o->report, F_DUPFD_CLOEXEC, GUARDIAN_DRIVER_HOLDS + 1);
     dup2(link, GUARDIAN_DRIVER_LINK);
     dup2(holds, GUARDIAN_DRIVER_HOLDS);
     execl(program, program, o->command == GUARDIAN_MAIN ? "serve" : "clean-up", o->plan->name,
           (char *)NULL);
-    child_fail(report, STAGE_SHELL);
+    child_fail(&moved, STAGE_SHELL, 0);
+}
+
+/* If guardian and monitor are both killed, the kernel still ends at least this process. */
+static void child_end_with_guardian(const struct exec_order *o)
+{
+    prctl(PR_SET_PDEATHSIG, SIGKILL);
+    if (getppid() != o->guardian)
+        _exit(127);
+}
+
+/* Probes are no part of the service: its limits must not make them fail. */
+static void child_probe(const struct exec_order *o)
+{
+    const struct probe *const *probes = o->plan->probes[o->command];
+    struct guardian_message m = {.news = GUARDIAN_REMARK};
+
+    for (unsigned i = 0; i < GUARDIAN_PROBES_MAX; i++) {
+        if (probes[i] == NULL)
+            continue;
+        child_end_with_guardian(o);
+        if (!probe_run(probes[i], o->plan->probe_ms, m.text, sizeof m.text)) {
+            send(o->link, &m, sizeof m, MSG_DONTWAIT | MSG_NOSIGNAL);
+            _exit(1);
+        }
+    }
+    if (o->command != GUARDIAN_MAIN && o->plan->commands[o->command][0] == '\0')
+        _exit(0);
+}
+
+/* STOP runs without a file that cannot be read: it may be all that can undo the service. */
+static void child_load_files(const struct exec_order *o)
+{
+    const char *const *files = o->plan->environment_files;
+
+    for (unsigned i = 0; files != NULL && files[i] != NULL; i++) {
+        bool optional = files[i][0] == '-';
+
+        if (!environment_file_load(files[i] + optional) && !(optional && errno == ENOENT) &&
+            o->command != GUARDIAN_STOP)
+            child_fail(o, STAGE_ENVIRONMENT, i);
+    }
+}
+
+static void child_tell_notify(const struct exec_order *o)
+{
+    char usec[32];
+
+    if (o->notify_socket == NULL || o->command != GUARDIAN_MAIN)
+        return;
+    setenv("NOTIFY_SOCKET", o->notify_socket, 1);
+    snprintf(usec, sizeof usec, "%" PRIu64, (uint64_t)o->plan->watchdog_ms * 1000);
+    if (o->plan->watchdog_ms != 0)
+        setenv("WATCHDOG_USEC", usec, 1);
+}
+
+/* Comes before the change of user, who may not raise a limit or enter a cgroup. */
+static void child_limit(const struct exec_order *o)
+{
+    for (unsigned i = 0; i < LIMIT_COUNT; i++)
+        if (!cgroup_limits_enter(o->limits, (enum cgroup_limit)i) && o->command != GUARDIAN_STOP)
+            child_fail(o, STAGE_CGROUP, i);
+    for (unsigned i = 0; i < o->plan->rlimit_count; i++)
+        if (setrlimit(o->plan->rlimits[i].resource, &o->plan->rlimits[i].limit) != 0)
+            child_fail(o, STAGE_RLIMIT, i);
+}
+
+static void child_become(const struct exec_order *o)
+{
+    const struct guardian_plan *plan = o->plan;
+    gid_t group = 0;
+
+    if (plan->group != NULL && (!exec_find_group(plan->group, &group) || setgid(group) != 0))
+        child_fail(o, STAGE_GROUP, 0);
+    if (plan->user != NULL && !exec_become(plan->user, plan->group != NULL ? &group : NULL))
+        child_fail(o, STAGE_USER, 0);
 }
 
 _Noreturn void exec_command(const struct exec_order *o)
@@ -119,29 +176,27 @@ _Noreturn void exec_command(const struct exec_order *o)
     realtime_leave();
     self_spare_no_more();
     self_open_many_no_more();
-    if (o->in_cgroup)
-        cgroup_enter(plan->cgroup);
+    child_probe(o);
+    if (o->cgroup != NULL)
+        cgroup_enter(o->cgroup);
     dup2(null, 0);
     dup2(o->log, 1);
     dup2(o->log, 2);
     umask(022);
     child_set_environment(plan->environment);
     child_tell_main(o->main);
-    if (plan->user != NULL && !exec_become_user(plan->user))
-        child_fail(o->report, STAGE_USER);
+    child_load_files(o);
+    child_tell_notify(o);
+    child_limit(o);
+    child_become(o);
     if (chdir(plan->directory) != 0)
-        child_fail(o->report, STAGE_DIRECTORY);
-    /* If guardian and monitor are both killed, the kernel still ends at least this process. Set
-     * this after the change of user, which resets the setting. */
-    prctl(PR_SET_PDEATHSIG, SIGKILL);
-    if (getppid() != o->guardian)
-        _exit(127);
+        child_fail(o, STAGE_DIRECTORY, 0);
+    child_end_with_guardian(o); /* A change of user resets that setting. */
     close_range(3, ~0u, CLOSE_RANGE_CLOEXEC);
     child_reset_signals();
     child_drop_ambient();
     if (plan->driver != NULL)
         child_run_driver(o);
     execl("/bin/sh", "sh", "-c", plan->commands[o->command], (char *)NULL);
-    child_fail(o->report, STAGE_SHELL);
-    _exit(127);
+    child_fail(o, STAGE_SHELL, 0);
 }

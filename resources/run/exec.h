@@ -8,17 +8,25 @@
 struct exec_order {
     const struct guardian_plan *plan;
     enum guardian_command command;
-    int log;    /* Becomes standard output and standard error. */
-    int report; /* Pipe that gets stage and errno of a failure; -1: write them to the log. */
-    bool in_cgroup;
+    int log;            /* Becomes standard output and standard error. */
+    int report;         /* Pipe that gets the message of a failure; -1: write it to the log. */
+    int link;           /* Gets the remark of a probe that fails. */
+    const char *cgroup; /* NULL: none. */
+    const struct cgroup_limits *limits;
+    const char *notify_socket; /* NULL: none. */
     pid_t guardian;
     pid_t main; /* The service's main process; 0: there is none. */
 };
 
-/* Call it right after the fork. Exits with 127 if the command cannot be run. */
+/* Call it right after the fork. Exits with 127 if the command cannot be run, and with 1 if
+ * one of its probes fails. */
 _Noreturn void exec_command(const struct exec_order *o);
 /* Become `user`, with its groups, HOME, USER and LOGNAME; false with errno. Call it only after a
  * fork: name services may take long. */
 bool exec_become_user(const char *user);
+/* The same with `group`, unless it is NULL, instead of the user's first one. */
+bool exec_become(const char *user, const gid_t *group);
+/* Look up a group, after a fork; false with errno, ENOENT if there is none. */
+bool exec_find_group(const char *group, gid_t *ret);
 
 #endif

@@ -23,111 +23,6 @@ enum {
     WHY_BYTES = 400, /* The longest reason why a guardian cannot be made. */
 };
 
-/* -------------------------------------------------- messages from guardians */
-
-/* Describe why a service did not start, and name what has to be mended: the operator reads this
- * text, not the log. */
-static void describe_stage(const struct guardian_plan *plan, int stage, int errnum, char *text,
-                           size_t size)
-{
-    const char *why = strerror(errnum);
-
-    if (stage == STAGE_DIRECTORY)
-        snprintf(text, size, "the working directory %.300s cannot be entered: %s", plan->directory,
-                 why);
-    else if (stage == STAGE_USER && errnum == ENOENT)
-        snprintf(text, size, "this node has no user %.300s", plan->user);
-    else if (stage == STAGE_USER)
-        snprintf(text, size, "the service cannot run as user %.300s: %s", plan->user, why);
-    else if (stage == STAGE_SHELL)
-        snprintf(text, size, "%.300s cannot be run: %s",
-                 plan->driver != NULL ? plan->commands[GUARDIAN_MAIN] : "/bin/sh", why);
-    else if (stage == STAGE_LOG)
-        snprintf(text, size, "the file for its output cannot be opened%s%.300s: %s",
-                 plan->log_folder != NULL ? " in " : "",
-                 plan->log_folder != NULL ? plan->log_folder : "", why);
-    else
-        snprintf(text, size, "no process could be made: %s", why);
-}
-
-static void hear_not_started(struct guardian *g, const struct guardian_message *m)
-{
-    char text[512];
-
-    describe_stage(&g->plan, m->value, m->detail, text, sizeof text);
-    if (g->events->not_started != NULL)
-        g->events->not_started(error_from_errno(m->detail), text, g->data);
-}
-
-static void hear(struct guardian *g, const struct guardian_message *m)
-{
-    /* The first message says that the command has begun or never will: the start is over. */
-    pace_end(&g->all->pace, &g->turn);
-    switch (m->news) {
-    case GUARDIAN_STARTED:
-        guardian_assign(g);
-        if (g->events->started != NULL)
-            g->events->started(m->value, g->data);
-        return;
-    case GUARDIAN_NOT_STARTED:
-        hear_not_started(g, m);
-        return;
-    case GUARDIAN_EXITED:
-        if (g->events->exited != NULL)
-            g->events->exited(m->value, g->data);
-        return;
-    case GUARDIAN_RAN:
-        if (g->events->ran != NULL)
-            g->events->ran((enum guardian_command)m->detail, m->value, g->data);
-        return;
-    case GUARDIAN_EXPIRED:
-        log_error("guardian",
-                  "guardian %d ended its service: the lease was over, and the monitor "
-                  "%s",
-                  (int)g->pid, m->value != 0 ? "had not stopped it in time" : "did nothing");
-        guardian_discharge(g);
-        if (g->events->expired != NULL)
-            g->events->expired(g->data);
-        return;
-    case GUARDIAN_GONE:
-        g->said_gone = true;
-        return;
-    default:
-        return;
-    }
-}
-
-bool guardian_hear_one(struct guardian *g)
-{
-    struct guardian_message m;
-    ssize_t n = recv(g->fd, &m, sizeof m, MSG_DONTWAIT);
-
-    /* If the guardian has ended without reading an order, recv() fails once with ECONNRESET before
-     * it returns the guardian's last messages. */
-    if (n < 0 && errno == ECONNRESET)
-        n = recv(g->fd, &m, sizeof m, MSG_DONTWAIT);
-    if (n == sizeof m) {
-        hear(g, &m);
-        return true;
-    }
-    /* If the guardian has ended, reap() handles its end: waitpid() gives the status, and returns
-     * only after the guardian's orphans have become children of the monitor or of the namespace's
-     * PID 1. */
-    if (n >= 0 || errno != EAGAIN)
-        uv_poll_stop(&g->poll);
-    return false;
-}
-
-static void guardian_on_readable(uv_poll_t *poll, int status, int events)
-{
-    struct guardian *g = poll->data;
-
-    (void)status;
-    (void)events;
-    while (guardian_hear_one(g))
-        continue;
-}
-
 /* ----------------------------------------------------------------- starting */
 
 static bool is_enclosed(const struct guardians *gs, const struct guardian_plan *plan)
@@ -171,6 +66,8 @@ static pid_t fork_guardian(const struct guardians *gs, const struct guardian_pla
                                          .space = is_enclosed(gs, plan) ? gs->space : NULL,
                                          .link_fd = link[1],
                                          .lock_fd = gs->lock_fd,
+                                         .logs_fd = gs->watch.logs,
+                                         .tasks_max = gs->watch.tasks_max,
                                          .monitor = getpid()};
     sigset_t all, before;
     pid_t pid;
@@ -196,6 +93,7 @@ static uint32_t guardian_fork(struct guardian *g, char *why, size_t size)
     rc = choose_space(g->all, &g->plan, why, size);
     if (rc != 0)
         goto close_link;
+    guardians_watch_begin(g->all);
     pid = fork_guardian(g->all, &g->plan, link);
     if (pid < 0) {
         rc = explain_errno(errno, why, size);
@@ -405,6 +303,7 @@ uint32_t guardians_open(uv_loop_t *loop, int lock_fd, const struct lease_end *de
     gs->lock_fd = lock_fd;
     gs->deadline = deadline;
     gs->open_handles = 4;
+    guardians_watch_init(gs);
     uv_timer_init(loop, &gs->relief);
     gs->relief.data = gs;
     uv_timer_init(loop, &gs->sweep);
@@ -432,6 +331,7 @@ void guardians_close(struct guardians *gs)
     pid_namespace_close(gs->space);
     uv_close((uv_handle_t *)&gs->sweep, guardians_on_closed);
     uv_close((uv_handle_t *)&gs->relief, guardians_on_closed);
+    guardians_watch_close(gs, guardians_on_closed);
     pace_close(&gs->pace, guardians_on_closed, gs);
     uv_close((uv_handle_t *)&gs->child, guardians_on_closed);
 }

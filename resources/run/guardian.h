@@ -24,6 +24,12 @@
  * runs on. The guardian also ends what the driver holds (holds.h). And STOP, the driver's clean-up,
  * runs even after the end of the lease if a hold asks for it.
  *
+ * A one-shot command is a service that goes on when its main process has exited with 0. Only STOP
+ * can end it. So its guardian runs STOP also if the monitor is dead, or frozen when the lease ends.
+ *
+ * A guardian ends a service that harms the node: one that floods its log, or forks without end
+ * (guardian_watch.c).
+ *
  * A guardian keeps the monitor's lock file open: that lock is free only when the monitor and all
  * its guardians are gone, and with them all services.
  *
@@ -37,7 +43,11 @@
 #include <sys/types.h>
 #include <uv.h>
 
+#include "resources/run/cgroup_limits.h"
+
 struct lease_end;
+struct probe;
+struct rlimit_setting;
 struct guardians; /* All guardians of one monitor. */
 struct guardian;
 
@@ -47,6 +57,11 @@ enum guardian_command {
     GUARDIAN_STOP,
     GUARDIAN_CHECK,
     GUARDIAN_COMMAND_COUNT
+};
+
+enum {
+    GUARDIAN_PROBES_MAX = 2,
+    GUARDIAN_OUTPUT_MIB_S = 8, /* The usual `output_mib_s`. */
 };
 
 /* The descriptors that a driver is started with. */
@@ -78,6 +93,31 @@ struct guardian_plan {
     bool only_undo;       /* Run only STOP: the service ended when its first guardian was killed. */
     /* Not NULL: MAIN and STOP are the path of a driver, not commands of the shell. */
     const struct guardian_driver *driver;
+
+    const char *group; /* NULL: the user's. */
+    /* Read for each command, after `environment`. One with "-" before its path may be missing; for
+     * STOP any may. NULL after the last; NULL: none. */
+    const char *const *environment_files;
+    const struct rlimit_setting *rlimits;
+    unsigned rlimit_count;
+    uint32_t limits[LIMIT_COUNT]; /* 0: none. If one cannot be set, the service does not start. */
+    bool any_tasks;               /* Do not end the service for the number of its tasks. */
+    uint32_t output_mib_s; /* End the service if it keeps writing more to its log; 0: never. */
+    /* These must succeed before their command runs, which may be "". NULL: none. */
+    const struct probe *probes[GUARDIAN_COMMAND_COUNT][GUARDIAN_PROBES_MAX];
+    uint32_t probe_ms; /* The longest time for one probe. */
+    int stop_signal;   /* Sent to the main process's group instead of SIGTERM; 0: SIGTERM. */
+    bool one_shot;
+    bool notify;          /* Give the main process a NOTIFY_SOCKET: sd_notify(3). */
+    uint32_t watchdog_ms; /* With `notify`: the longest time between two WATCHDOG=1; 0: any. */
+};
+
+/* What a service has said by sd_notify(3). The guardian gathers messages that come in quick
+ * succession. */
+struct guardian_notice {
+    bool ready;         /* It has said READY=1, now or earlier. */
+    uint32_t extend_ms; /* It asks for this time from now on; 0: it does not ask. */
+    const char *status; /* Its last STATUS; "": none. */
 };
 
 /* Any but gone() may be NULL. */
@@ -91,6 +131,13 @@ struct guardian_events {
     void (*exited)(int status, void *data);
     /* A command that ran beside the service has ended. */
     void (*ran)(enum guardian_command command, int status, void *data);
+    /* Why a probe has failed, or which limit the service has hit; ran() or exited() follows. */
+    void (*remark)(const char *text, void *data);
+    void (*notified)(const struct guardian_notice *notice, void *data);
+    /* WATCHDOG=1 is overdue. Repeated every `watchdog_ms`; the guardian does nothing else. */
+    void (*stalled)(void *data);
+    /* The service harms the node, and the guardian has begun to end it as by guardian_kill(). */
+    void (*exceeded)(const char *text, void *data);
     /* The lease is over, and the guardian has begun to kill everything by itself. */
     void (*expired)(void *data);
     /* The guardian itself was killed; the monitor is ending the service. */
@@ -124,7 +171,7 @@ void guardian_kill_driver(struct guardian *g);
  * limit. */
 void guardian_set_undo(struct guardian *g, uint32_t undo_ms);
 /* Stop in good order: processes that outlive the main process may go on until guardian_kill(). With
- * `terminate`, send SIGTERM to the main process's group now. */
+ * `terminate`, send the stop signal to the main process's group now. */
 void guardian_stop(struct guardian *g, bool terminate);
 /* Take back guardian_stop(g, false), because the service runs on. Otherwise the guardian of a
  * frozen monitor would begin to end the service only when its budget is used up. */

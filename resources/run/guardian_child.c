@@ -9,7 +9,6 @@
 #include <unistd.h>
 
 #include "base/clock.h"
-#include "resources/run/cgroup.h"
 #include "resources/run/holds.h"
 #include "resources/run/lease_end.h"
 #include "resources/run/pid_namespace.h"
@@ -19,13 +18,17 @@
 
 enum { WAIT_MS_MAX = 3600000 }; /* Longest wait in one poll(); longer ones continue. */
 
-void warden_tell(const struct warden *w, enum guardian_news news, int value, int detail)
+void warden_send(const struct warden *w, const struct guardian_message *m)
 {
-    struct guardian_message m = {(int32_t)news, value, detail};
-
     /* A monitor that is stopped must not block the guardian. The socket holds far more than the few
      * messages of one guardian; one that does not fit is lost. */
-    send(w->link, &m, sizeof m, MSG_DONTWAIT | MSG_NOSIGNAL);
+    send(w->link, m, sizeof *m, MSG_DONTWAIT | MSG_NOSIGNAL);
+}
+
+void warden_tell(const struct warden *w, enum guardian_news news, int value, int detail)
+{
+    warden_send(
+        w, &(struct guardian_message){.news = (int32_t)news, .value = value, .detail = detail});
 }
 
 static int signals_open(void)
@@ -57,17 +60,19 @@ static void obey(struct warden *w, const struct guardian_request *r)
         return;
     case GUARDIAN_TERMINATE:
         w->stopping = true;
-        w->terminated = true;
-        /* Before the main process runs the shell, it may have no group yet, and the signal would be
-         * lost: warden_main_told() sends it later. */
-        if (w->main != 0 && w->exec < 0)
-            kill(-w->main_group, SIGTERM);
+        warden_terminate(w);
         return;
     case GUARDIAN_KILL: /* While STOP runs after a kill, nothing else is left to kill. */
         w->killing |= w->undo_ms == 0;
         return;
     case GUARDIAN_SET_UNDO:
         w->undo_limit_ms = r->undo_ms;
+        return;
+    case GUARDIAN_COUNT_TASKS:
+        warden_count_tasks(w);
+        return;
+    case GUARDIAN_LOOK_AT_LOG:
+        warden_look_at_log(w);
         return;
     case GUARDIAN_REST:
     case GUARDIAN_LOOK_OUT:
@@ -81,17 +86,25 @@ static void obey(struct warden *w, const struct guardian_request *r)
     }
 }
 
-/* Handle one order of the monitor. Returns false if no order was waiting. */
-static bool listen_to_monitor(struct warden *w)
+/* Handle one order of the monitor; start a command for it only with `may_run`. Returns false if no
+ * order was waiting. */
+static bool listen_to_monitor(struct warden *w, bool may_run)
 {
     struct guardian_request r;
     ssize_t n = recv(w->link, &r, sizeof r, MSG_DONTWAIT);
 
-    if (n == sizeof r)
-        obey(w, &r);
-    else if (n == 0 || (errno != EAGAIN && errno != EINTR))
-        w->killing = w->at_once = true; /* The monitor is gone. */
-    return n == sizeof r;
+    if (n == sizeof r) {
+        if (may_run || r.order != GUARDIAN_RUN)
+            obey(w, &r);
+        return true;
+    }
+    if (n < 0 && (errno == EAGAIN || errno == EINTR))
+        return false;
+    /* The monitor is gone. Only a one-shot command is still undone. */
+    w->link = -1;
+    w->at_once |= !w->plan->one_shot;
+    w->killing |= w->at_once || w->undo_ms == 0;
+    return false;
 }
 
 /* Handle signals: SIGTERM ends the service. The kernel sends SIGTERM when the monitor dies, but an
@@ -107,15 +120,20 @@ static void take_signals(struct warden *w)
     }
 }
 
-int warden_patience_ms(const struct warden *w)
+/* Get the time-out for poll(). */
+static int patience_ms(const struct warden *w)
 {
-    uint64_t now_ms = clock_boot_ms();
+    const uint64_t times[] = {w->undo_ms, w->output.look_ms, w->notify.tell_ms, w->notify.stall_ms};
+    uint64_t now_ms = clock_boot_ms(), first_ms = UINT64_MAX;
 
-    if (w->undo_ms == 0)
+    for (size_t i = 0; i < sizeof times / sizeof times[0]; i++)
+        if (times[i] != 0 && times[i] < first_ms)
+            first_ms = times[i];
+    if (first_ms == UINT64_MAX)
         return -1;
-    if (w->undo_ms <= now_ms)
+    if (first_ms <= now_ms)
         return 0;
-    return w->undo_ms - now_ms < WAIT_MS_MAX ? (int)(w->undo_ms - now_ms) : WAIT_MS_MAX;
+    return first_ms - now_ms < WAIT_MS_MAX ? (int)(first_ms - now_ms) : WAIT_MS_MAX;
 }
 
 bool warden_has_undone(const struct warden *w)
@@ -132,15 +150,17 @@ static void serve(struct warden *w)
             {.fd = w->exec, .events = POLLIN},
             {.fd = w->timer, .events = POLLIN},
             {.fd = warden_watch_lease(w), .events = POLLIN},
+            {.fd = w->exec < 0 ? w->notify.socket : -1, .events = POLLIN},
         };
         uint64_t times;
 
-        if (poll(fds, sizeof fds / sizeof fds[0], warden_patience_ms(w)) < 0 && errno != EINTR)
+        if (poll(fds, sizeof fds / sizeof fds[0], patience_ms(w)) < 0 && errno != EINTR)
             break;
         /* Check the lease before anything else: the guardian may have been frozen for longer than
          * the lease, and then its service must not run a moment longer. */
         if (warden_lease_is_over(w)) {
-            w->killing = w->at_once = true;
+            w->killing = true;
+            w->at_once |= !w->plan->one_shot;
             warden_kill_known(w); /* Kill first: once told, the monitor may take the CPU. */
             warden_tell(w, GUARDIAN_EXPIRED, w->stopping, 0);
             break;
@@ -150,10 +170,14 @@ static void serve(struct warden *w)
         take_signals(w);
         if (w->exec >= 0 && fds[2].revents != 0)
             warden_main_told(w);
-        if ((!warden_reap(w) && w->plan->driver == NULL) || warden_has_undone(w))
+        if (w->exec < 0)
+            warden_hear_service(w, false);
+        if ((!warden_reap(w) && w->plan->driver == NULL && !w->remains) || warden_has_undone(w))
             break;
+        if (w->output.look_ms != 0 && clock_boot_ms() >= w->output.look_ms)
+            warden_look_at_log(w);
         if (fds[0].revents != 0)
-            listen_to_monitor(w);
+            listen_to_monitor(w, true);
     }
 }
 
@@ -166,7 +190,9 @@ static void undo(struct warden *w)
     bool in_order = w->stop_ran && !w->killing;
     bool has_run = w->main_group != 0 || w->plan->only_undo;
 
-    while (listen_to_monitor(w)) /* The lease may have ended during the killing. */
+    w->stopping = true;
+    w->remains = false;
+    while (listen_to_monitor(w, false)) /* The lease may have ended during the killing. */
         continue;
     if (in_order || w->at_once || !has_run || w->undo_limit_ms == 0 ||
         w->plan->commands[GUARDIAN_STOP] == NULL || warden_lease_is_over(w))
@@ -208,6 +234,8 @@ static bool prepare(struct warden *w)
         w->timer = timerfd_create(CLOCK_BOOTTIME, TFD_CLOEXEC | TFD_NONBLOCK);
     if (w->signals < 0 || (w->deadline != NULL && w->timer < 0))
         return false;
+    if (w->plan->notify && !warden_open_notify(w))
+        return false;
     return w->space == NULL || pid_namespace_enter(w->space) == 0;
 }
 
@@ -220,8 +248,10 @@ static void begin(struct warden *w)
         warden_tell(w, GUARDIAN_NOT_STARTED, STAGE_LOG, errno);
         w->log = open("/dev/null", O_WRONLY | O_CLOEXEC);
     }
+    warden_watch_log(w);
     if (w->plan->only_undo) {
         w->at_once = !prepare(w);
+        warden_look_at_log(w);
     } else if (has_log && warden_is_too_late(w)) {
         warden_tell(w, GUARDIAN_NOT_STARTED, STAGE_FORK, ECANCELED);
     } else if (has_log && !is_cancelled(w)) {
@@ -239,6 +269,7 @@ static void close_inherited(const struct guardian_plan *plan, const struct guard
         -1,
         b->link_fd,
         b->lock_fd,
+        b->logs_fd,
         b->deadline != NULL ? b->deadline->alarm : -1,
         plan->driver != NULL ? plan->driver->link_fd : -1,
         plan->driver != NULL ? plan->driver->holds_fd : -1,
@@ -259,6 +290,9 @@ _Noreturn void guardian_live(const struct guardian_plan *plan, const struct guar
                        .log = -1,
                        .timer = -1,
                        .undo_limit_ms = plan->undo_ms,
+                       .tasks_max = b->tasks_max,
+                       .notify.socket = -1,
+                       .output.watcher = b->logs_fd,
                        .exec = -1};
 
     close_inherited(plan, b);
@@ -279,11 +313,7 @@ _Noreturn void guardian_live(const struct guardian_plan *plan, const struct guar
         warden_undo_driven(&w);
     else
         undo(&w);
-    if (w.in_cgroup && !cgroup_remove(plan->cgroup)) {
-        /* The last processes to die may not have left the cgroup yet. */
-        usleep(KILL_ROUND_MS * 1000);
-        cgroup_remove(plan->cgroup);
-    }
+    warden_remove_cgroups(&w);
     warden_tell(&w, GUARDIAN_GONE, 0, 0);
     _exit(0);
 }

@@ -21,10 +21,21 @@ struct guardian {
     int fd;
     uv_poll_t poll;
     enum guardian_duty duty;
+    int log_watch;  /* 0: none. */
     bool said_gone; /* The guardian has reported that nothing of its service is left. */
     bool lost;      /* The guardian was killed; the monitor has to end its orphans. */
     bool ended;     /* gone() has been called. */
     bool cancelled; /* Must not be forked any more. */
+};
+
+struct guardians_watch {
+    uv_timer_t tick;
+    uint32_t tasks_max;
+    uint16_t tasks; /* Of the machine, at the last tick; only the lowest bits. */
+    unsigned grown; /* How far that number is above its lowest since the last count. */
+    int logs;       /* inotify(7); -1: not open. */
+    uv_poll_t poll; /* Initialized if `logs` is open. */
+    int unclaimed;  /* The newest watch whose event came before a guardian had told of it. */
 };
 
 struct guardians {
@@ -39,16 +50,21 @@ struct guardians {
     uv_timer_t relief; /* Replaces lookouts. */
     unsigned lookouts;
     struct pace pace;
+    struct guardians_watch watch;
     struct guardian *first;
     unsigned count; /* See guardians_count(). */
     struct tree tree;
     unsigned open_handles;
 };
 
-/* guardian.c */
+/* guardian_news.c */
 
+void guardian_on_readable(uv_poll_t *poll, int status, int events);
 /* Handle one message of a guardian. Returns false if no message was waiting. */
 bool guardian_hear_one(struct guardian *g);
+
+/* guardian.c */
+
 void guardian_say(struct guardian *g, enum guardian_order order, int command);
 
 /* guardian_lookouts.c */
@@ -57,6 +73,16 @@ void guardian_say(struct guardian *g, enum guardian_order order, int command);
 void guardian_assign(struct guardian *g);
 /* Stop counting on a guardian that is ending its service, or is dead. */
 void guardian_discharge(struct guardian *g);
+
+/* guardian_watch.c */
+
+void guardians_watch_init(struct guardians *gs);
+/* Be ready to watch the guardian that is forked next. */
+void guardians_watch_begin(struct guardians *gs);
+/* Calls `closed` for each handle that is counted in `open_handles`. */
+void guardians_watch_close(struct guardians *gs, uv_close_cb closed);
+/* Note that `g` wants to hear of the event of `watch`. */
+void guardian_watches(struct guardian *g, int watch);
 
 /* guardian_reap.c */
 

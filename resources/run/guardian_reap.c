@@ -84,8 +84,10 @@ static void sweep(struct guardians *gs)
         return;
     uv_timer_stop(&gs->sweep);
     while ((g = find_lost(gs)) != NULL) {
-        if (g->cgroup != NULL)
+        if (g->cgroup != NULL) {
             cgroup_remove(g->cgroup);
+            cgroup_limits_forget(g->cgroup);
+        }
         guardian_end(g);
     }
 }

@@ -8,6 +8,26 @@
 /* How long killed processes may take to die before the guardian looks for them again. */
 enum { KILL_ROUND_MS = 20, KILL_ROUND_MS_MAX = 500 };
 
+/* What the service has said by sd_notify(3). Times are of clock_boot_ms(); 0: none. */
+struct warden_notify {
+    int socket; /* -1: none. */
+    char address[16];
+    bool ready;
+    char status[GUARDIAN_TEXT_BYTES];
+    uint64_t extended_ms; /* It has asked for time until then, and the monitor does not know. */
+    uint64_t tell_ms;     /* When to tell the monitor what is new. */
+    uint64_t told_ms;
+    uint64_t stall_ms; /* When WATCHDOG=1 is overdue. */
+};
+
+struct warden_output {
+    int watcher;      /* The monitor's inotify(7); -1: none. */
+    uint64_t size;    /* Of the log, at the last look. */
+    uint64_t surplus; /* Bytes beyond the allowed rate. */
+    uint64_t looked_ms;
+    uint64_t look_ms; /* When to look again; 0: when the monitor says so. */
+};
+
 struct warden {
     const struct guardian_plan *plan;
     const struct lease_end *deadline;  /* NULL: none. */
@@ -20,9 +40,14 @@ struct warden {
     pid_t main; /* 0 once it has ended. */
     pid_t main_group;
     pid_t beside[GUARDIAN_COMMAND_COUNT]; /* READY, STOP and CHECK; 0: not running. */
-    bool in_cgroup;
+    const char *cgroup; /* Of version 2, with all processes of the service; NULL: none. */
+    struct cgroup_limits limits;
+    struct warden_notify notify;
+    struct warden_output output;
+    uint32_t tasks_max;
+    bool remains;    /* A one-shot command has succeeded, and is not undone yet. */
     bool stopping;   /* When the main process ends, the others may go on for a while. */
-    bool terminated; /* SIGTERM was sent to the main process's group, or is due. */
+    bool terminated; /* The stop signal was sent to the main process's group, or is due. */
     bool killing;
     bool stop_ran;          /* STOP was started at least once. */
     bool at_once;           /* There is no time to run STOP after the kill. */
@@ -33,16 +58,17 @@ struct warden {
 /* guardian_child.c */
 
 void warden_tell(const struct warden *w, enum guardian_news news, int value, int detail);
+void warden_send(const struct warden *w, const struct guardian_message *m);
 /* Return whether the STOP that runs after a kill has ended or has had its time. */
 bool warden_has_undone(const struct warden *w);
-/* Get the time-out for poll(). */
-int warden_patience_ms(const struct warden *w);
 
 /* warden_start.c */
 
 /* Open the file for the service's output. Returns the descriptor, or -1 with errno. */
 int warden_open_log(const struct guardian_plan *plan);
 void warden_start_main(struct warden *w);
+/* Remove the cgroups that warden_start_main() has made. No process may be left. */
+void warden_remove_cgroups(struct warden *w);
 /* Read from the pipe whether the main process has become the shell, or why it could not. */
 void warden_main_told(struct warden *w);
 void warden_run_beside(struct warden *w, enum guardian_command command);
@@ -52,6 +78,8 @@ void warden_run_beside(struct warden *w, enum guardian_command command);
 /* Reap children that have ended. False once there are none: the guardian is the reaper of all
  * descendants, so then there are no descendants either. */
 bool warden_reap(struct warden *w);
+/* Send the stop signal, as soon as the main process can take it. */
+void warden_terminate(struct warden *w);
 bool warden_wait_for_child(int timeout_ms);
 /* Kill the process groups that this guardian has started, and the cgroup, each with one call.
  * Nearly always, these are all processes of the service. */
@@ -76,5 +104,22 @@ bool warden_is_too_late(const struct warden *w);
 
 /* Like undo(), for a driven resource whose processes are gone. */
 void warden_undo_driven(struct warden *w);
+
+/* warden_excess.c: each may tell GUARDIAN_EXCEEDED and set `killing`. */
+
+/* Begin to watch the log, which is open now. */
+void warden_watch_log(struct warden *w);
+void warden_look_at_log(struct warden *w);
+void warden_count_tasks(struct warden *w);
+/* Tell the monitor if the service has hit a limit of its cgroups. */
+void warden_remark_limits(const struct warden *w);
+
+/* warden_notify.c */
+
+/* Open the socket for sd_notify(3); false with errno. */
+bool warden_open_notify(struct warden *w);
+/* Read some of the service's messages, and tell the monitor what is due; with `now`, all that is
+ * new. */
+void warden_hear_service(struct warden *w, bool now);
 
 #endif

@@ -43,27 +43,62 @@ static void terminate_rest(const struct warden *w)
     tree_release(&tree);
 }
 
+void warden_terminate(struct warden *w)
+{
+    if (w->remains) {
+        w->remains = false;
+        terminate_rest(w);
+        return;
+    }
+    w->terminated = true;
+    /* Before the main process runs the shell, it may have no group yet, and the signal would be
+     * lost: warden_main_told() sends it later. */
+    if (w->main != 0 && w->exec < 0)
+        kill(-w->main_group, w->plan->stop_signal != 0 ? w->plan->stop_signal : SIGTERM);
+}
+
+static void main_ended(struct warden *w, int status)
+{
+    if (w->exec >= 0)
+        warden_main_told(w);
+    w->main = 0;
+    warden_hear_service(w, true);
+    warden_remark_limits(w);
+    warden_tell(w, GUARDIAN_EXITED, status, 0);
+    if (w->plan->driver != NULL)
+        return; /* The monitor decides whether another driver follows. */
+    if (w->stopping && !w->killing)
+        terminate_rest(w);
+    else if (w->plan->one_shot && status == 0)
+        w->remains = true;
+    else
+        w->killing = true;
+}
+
 static void ended(struct warden *w, pid_t pid, int status)
 {
     if (pid == w->main) {
-        if (w->exec >= 0)
-            warden_main_told(w);
-        w->main = 0;
-        warden_tell(w, GUARDIAN_EXITED, status, 0);
-        if (w->plan->driver != NULL)
-            return; /* The monitor decides whether another driver follows. */
-        if (w->stopping && !w->killing)
-            terminate_rest(w);
-        else
-            w->killing = true;
+        main_ended(w, status);
         return;
     }
     for (unsigned i = 0; i < GUARDIAN_COMMAND_COUNT; i++) {
-        if (w->beside[i] == pid) {
-            w->beside[i] = 0;
-            warden_tell(w, GUARDIAN_RAN, status, (int)i);
-        }
+        if (w->beside[i] != pid)
+            continue;
+        w->beside[i] = 0;
+        warden_tell(w, GUARDIAN_RAN, status, (int)i);
+        if (i == GUARDIAN_STOP && w->remains && status == 0)
+            warden_terminate(w);
+        else if (i == GUARDIAN_STOP && w->remains)
+            w->killing = true; /* STOP gets a second try, with no process in its way. */
     }
+}
+
+/* Return whether the main process's group ends with it. */
+static bool takes_its_group_along(const struct warden *w, const siginfo_t *end)
+{
+    if (w->plan->one_shot && end->si_code == CLD_EXITED && end->si_status == 0)
+        return false;
+    return !w->stopping || w->plan->driver != NULL;
 }
 
 bool warden_reap(struct warden *w)
@@ -80,7 +115,7 @@ bool warden_reap(struct warden *w)
         if (info.si_pid == 0)
             return true;
         /* Until the main process is reaped, no other group can have its number. */
-        if (info.si_pid == w->main && (!w->stopping || w->plan->driver != NULL))
+        if (info.si_pid == w->main && takes_its_group_along(w, &info))
             kill(-w->main_group, SIGKILL);
         if (info.si_pid == w->main && w->plan->driver != NULL)
             holds_end_program(w->plan->driver->holds_fd);
@@ -108,8 +143,9 @@ void warden_kill_known(const struct warden *w)
     }
     for (unsigned i = 0; i < GUARDIAN_COMMAND_COUNT; i++)
         kill_beside(w, (enum guardian_command)i);
-    if (w->in_cgroup)
-        cgroup_kill(w->plan->cgroup);
+    if (w->cgroup != NULL)
+        cgroup_kill(w->cgroup);
+    cgroup_limits_lift_cpu(&w->limits);
     /* Do not wait for the driver to die first: it may hang in the kernel. */
     if (w->plan->driver != NULL)
         holds_end(w->plan->driver->holds_fd, false);
@@ -131,8 +167,8 @@ void warden_kill_everything(struct warden *w)
         look = false;
         blind = 0;
         tree_kill(&tree, getpid(), NULL, 0);
-        if (w->in_cgroup)
-            cgroup_kill(w->plan->cgroup);
+        if (w->cgroup != NULL)
+            cgroup_kill(w->cgroup);
         /* The driver may have made a thing in its last system call, and another process may never
          * die. */
         if (w->plan->driver != NULL)

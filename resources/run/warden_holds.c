@@ -6,7 +6,10 @@
 #include "resources/run/holds.h"
 #include "resources/run/warden.h"
 
-enum { CLEAN_UP_MS = 2000 }; /* Time for a driver's clean-up that no hold asks for. */
+enum {
+    CLEAN_UP_MS = 2000, /* Time for a driver's clean-up that no hold asks for. */
+    CLEAN_UP_LOOK_MS = 50,
+};
 
 /* End all that the driver holds, however long that takes. No driver may run. */
 static void end_holds(const struct warden *w)
@@ -18,13 +21,18 @@ static void end_holds(const struct warden *w)
 }
 
 /* Run the driver's clean-up once, for `limit_ms` at most. Neither the monitor nor the end of the
- * lease cuts it short: it only takes things away. */
+ * lease cuts it short: it only takes things away. The guardian reads no orders meanwhile, so it
+ * looks for excess by itself. */
 static void clean_up(struct warden *w, uint32_t limit_ms)
 {
+    w->killing = false;
     w->undo_ms = clock_boot_ms() + limit_ms;
     warden_run_beside(w, GUARDIAN_STOP);
-    while (warden_reap(w) && !warden_has_undone(w))
-        warden_wait_for_child(warden_patience_ms(w));
+    while (!w->killing && warden_reap(w) && !warden_has_undone(w)) {
+        warden_wait_for_child(CLEAN_UP_LOOK_MS);
+        warden_look_at_log(w);
+        warden_count_tasks(w);
+    }
     warden_kill_everything(w);
     end_holds(w);
 }

@@ -13,8 +13,9 @@ enum {
      * to an earlier time. That happens when more services run (lease.h). */
     LEASE_LOOK_MS = 250,
     RING_MS = 10, /* A lookout rings the alarm when the end is this near. */
-    /* If the monitor has not begun to stop a driven resource this long after the end of the lease,
-     * it is frozen. The guardian then acts, so that the budget is left for the clean-up. */
+    /* If the monitor has not begun to stop a driven resource or a one-shot command this long after
+     * the end of the lease, it is frozen. The guardian then acts, so that the budget is left for
+     * the clean-up. */
     UNDO_GRACE_MS = 100,
 };
 
@@ -24,7 +25,7 @@ static uint32_t leeway_ms(const struct warden *w)
     const struct guardian_driver *driver = w->plan->driver;
     uint32_t budget_ms = w->plan->budget_ms;
 
-    if (driver != NULL && !w->stopping)
+    if ((driver != NULL || w->plan->one_shot) && !w->stopping)
         return budget_ms < UNDO_GRACE_MS ? budget_ms : UNDO_GRACE_MS;
     /* Otherwise a stop that hangs would use up the budget, and the clean-up would come when the
      * group runs elsewhere. */

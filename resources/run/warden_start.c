@@ -6,6 +6,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/clock.h"
 #include "resources/run/cgroup.h"
 #include "resources/run/exec.h"
 #include "resources/run/log_name.h"
@@ -44,7 +45,11 @@ static pid_t spawn(const struct warden *w, enum guardian_command command, int re
                                      .command = command,
                                      .log = w->log,
                                      .report = report,
-                                     .in_cgroup = w->in_cgroup,
+                                     .link = w->link,
+                                     .cgroup = w->cgroup,
+                                     .limits = &w->limits,
+                                     .notify_socket =
+                                         w->notify.socket >= 0 ? w->notify.address : NULL,
                                      .guardian = getpid(),
                                      .main = w->main};
     /* Only the main process needs the same process id inside and outside the namespace. */
@@ -56,12 +61,51 @@ static pid_t spawn(const struct warden *w, enum guardian_command command, int re
     return pid;
 }
 
+/* Returns false, and tells the monitor, if a limit cannot be set. */
+static bool make_cgroups(struct warden *w)
+{
+    const struct guardian_plan *plan = w->plan;
+    struct guardian_message m = {.news = GUARDIAN_NOT_STARTED, .value = STAGE_CGROUP};
+
+    for (m.item = 0; m.item < LIMIT_COUNT; m.item++) {
+        if (plan->limits[m.item] == 0 ||
+            cgroup_limits_add(&w->limits, plan->cgroup, (enum cgroup_limit)m.item,
+                              plan->limits[m.item]))
+            continue;
+        m.detail = errno;
+        warden_send(w, &m);
+        return false;
+    }
+    w->cgroup = w->limits.unified;
+    if (w->cgroup == NULL && plan->cgroup != NULL && cgroup_make(plan->cgroup))
+        w->cgroup = plan->cgroup;
+    return true;
+}
+
+static bool remove_cgroups(struct warden *w)
+{
+    if (w->cgroup != NULL && !cgroup_remove(w->cgroup))
+        return false;
+    w->cgroup = NULL;
+    return cgroup_limits_remove(&w->limits);
+}
+
+void warden_remove_cgroups(struct warden *w)
+{
+    if (remove_cgroups(w))
+        return;
+    usleep(KILL_ROUND_MS * 1000); /* The last processes to die may not have left yet. */
+    remove_cgroups(w);
+}
+
 void warden_start_main(struct warden *w)
 {
     int report[2];
 
-    if (w->plan->cgroup != NULL)
-        w->in_cgroup = cgroup_make(w->plan->cgroup);
+    if (w->main_group == 0 && !make_cgroups(w)) { /* A later driver finds them made. */
+        w->killing = true;
+        return;
+    }
     if (pipe2(report, O_CLOEXEC) != 0) {
         warden_tell(w, GUARDIAN_NOT_STARTED, STAGE_FORK, errno);
         w->killing = true;
@@ -83,22 +127,24 @@ void warden_start_main(struct warden *w)
 
 void warden_main_told(struct warden *w)
 {
-    int words[2];
-    ssize_t n = read(w->exec, words, sizeof words);
+    struct guardian_message m;
+    ssize_t n = read(w->exec, &m, sizeof m);
 
     close(w->exec);
     w->exec = -1;
     if (n == 0) {
         warden_tell(w, GUARDIAN_STARTED, w->main_group, 0);
         if (w->terminated)
-            kill(-w->main_group, SIGTERM);
+            warden_terminate(w);
+        if (w->plan->watchdog_ms != 0)
+            w->notify.stall_ms = clock_boot_ms() + w->plan->watchdog_ms;
+        warden_look_at_log(w);
         return;
     }
-    if (n != sizeof words) {
-        words[0] = STAGE_FORK;
-        words[1] = EIO;
-    }
-    warden_tell(w, GUARDIAN_NOT_STARTED, words[0], words[1]);
+    if (n == sizeof m)
+        warden_send(w, &m);
+    else
+        warden_tell(w, GUARDIAN_NOT_STARTED, STAGE_FORK, EIO);
     w->killing = w->at_once = true;
 }
 

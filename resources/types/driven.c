@@ -120,6 +120,11 @@ static void on_not_started(uint32_t code, const char *text, void *data)
     driven_fail(data, HANDLER_FAILED, code, text);
 }
 
+static void on_exceeded(const char *text, void *data)
+{
+    driven_fail(data, HANDLER_FAILED, ERROR_RESOURCE_FAILED, text);
+}
+
 static void on_expired(void *data)
 {
     struct handler *h = data;
@@ -155,6 +160,7 @@ static const struct guardian_events driven_guardian_events = {
     .started = driven_on_started,
     .not_started = on_not_started,
     .exited = driven_on_exited,
+    .exceeded = on_exceeded,
     .expired = on_expired,
     .lost = on_lost,
     .gone = on_gone,
@@ -231,6 +237,7 @@ static void driven_online(struct handler *h, const uint8_t *instructions, size_t
         .host_processes = true,
         .budget_ms = c->type->ends_at_once ? 0 : c->budget_ms,
         .driver = &h->driver,
+        .output_mib_s = GUARDIAN_OUTPUT_MIB_S,
     };
     h->guardian = guardian_start(c->guardians, &h->plan, &driven_guardian_events, h);
 }

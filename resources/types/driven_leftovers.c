@@ -83,6 +83,7 @@ static void leftover_init(struct leftover *l, const char *path, const char *dir,
         .host_processes = true,
         .only_undo = true,
         .driver = &l->driver,
+        .output_mib_s = GUARDIAN_OUTPUT_MIB_S,
     };
 }
 

@@ -79,6 +79,7 @@ struct handler_context {
     const struct value *newest;     /* The properties as they were last set before the stop. If a
                                      * property takes effect with the next stop, read it from
                                      * here. */
+    bool unwatched; /* The resource is in maintenance: a handler's own checks must not fail it. */
     const struct handler_events *events;
     void *data; /* For the events. */
 };

@@ -37,8 +37,9 @@ struct type {
     uint32_t instruction_max; /* The offline instruction may be a DWORD of at most this. */
     bool instruction_is_text; /* It may also be an SZ. */
     struct measure instruction;
-    /* Name of a property such as ReadyCommand: if it is set, Online means that the resource does
-     * its work, otherwise only that it was started. NULL: Online always means that it works. */
+    /* Names of properties such as ReadyCommand, with blanks between them. If one is neither empty
+     * nor 0, Online means that the resource does its work, otherwise only that it was started.
+     * NULL: Online always means that it works. */
     const char *ready_property;
 
     /* Name of the program that looks after such resources (resources/driver/driver.h). NULL: the

@@ -1,7 +1,18 @@
 /* Describes the type "process". */
+#include <signal.h>
+
 #include "resources/types/describe.h"
 
 static const struct measure_word kill_or_stop[] = {{"kill", 0}, {"stop", 1}, {NULL, 0}};
+
+static const struct measure_word never[] = {{"never", 0}, {NULL, 0}};
+static const struct measure_word unlimited[] = {{"unlimited", 0}, {NULL, 0}};
+static const struct measure_word tasks[] = {{"auto", 0}, {"unlimited", UINT32_MAX}, {NULL, 0}};
+static const struct measure_word signals[] = {
+    {"SIGHUP", SIGHUP},   {"SIGINT", SIGINT},     {"SIGQUIT", SIGQUIT},
+    {"SIGKILL", SIGKILL}, {"SIGUSR1", SIGUSR1},   {"SIGUSR2", SIGUSR2},
+    {"SIGTERM", SIGTERM}, {"SIGWINCH", SIGWINCH}, {NULL, 0},
+};
 
 static const struct type_property properties[] = {
     {
@@ -47,6 +58,32 @@ static const struct type_property properties[] = {
     SWITCH("HostProcesses", 0,
            "1: sees and signals all processes of the machine, and may outlive "
            "Holdfast if all of that is killed at once"),
+    TEXT("Group", "", "group to run in; empty: that of User"),
+    TEXTS("EnvironmentFiles",
+          "files with lines NAME=VALUE; one with - before its path may be missing"),
+    SWITCH("OneShot", 0, "1: online once CommandLine has exited with 0; StopCommand undoes it"),
+    NUMBER("StopSignal", 15, 64, "signal that stops it, instead of SIGTERM", .min = 1,
+           .measure = {.words = signals}),
+    TEXT("ReadyTcp", "", "online once this takes connections: PORT or HOST:PORT"),
+    TEXT("ReadyHttp", "", "online once this http:// URL answers with a status from 200 to 399"),
+    SWITCH("ReadyNotify", 0, "1: online once it has sent READY=1 by sd_notify"),
+    TEXT("CheckTcp", "", "like ReadyTcp, at each is-alive check"),
+    TEXT("CheckHttp", "", "like ReadyHttp, at each is-alive check"),
+    NUMBER("ProbeTimeout", 5000, UINT32_MAX, "time for one try by TCP or HTTP", MS, .min = 1),
+    NUMBER("WatchdogTimeout", 0, UINT32_MAX,
+           "fails if it sends no WATCHDOG=1 by sd_notify for this long",
+           .measure = {.unit = UNIT_MS, .words = never}),
+    TEXTS("Limits", "limits of each process, as prlimit names them: nofile=65536, core=0:unlimited",
+          .assignments = true),
+    NUMBER("MemoryMax", 0, UINT32_MAX, "MiB of memory for all its processes",
+           .measure = {.words = unlimited}),
+    NUMBER("CpuMax", 0, 1000000, "percent of one processor for all its processes",
+           .measure = {.words = unlimited}),
+    NUMBER("TasksMax", 0, UINT32_MAX,
+           "processes and threads that it can have; auto: it fails with a quarter of the machine's",
+           .measure = {.words = tasks}),
+    NUMBER("OutputMax", 8, 65536, "MiB a second that it may keep writing to its log; else it fails",
+           .measure = {.words = unlimited}),
 };
 
 const struct type process_type = {
@@ -59,5 +96,5 @@ const struct type process_type = {
     .property_count = COUNT(properties),
     .instruction_max = 1,
     .instruction = {.words = kill_or_stop},
-    .ready_property = "ReadyCommand",
+    .ready_property = "ReadyCommand ReadyTcp ReadyHttp ReadyNotify OneShot",
 };

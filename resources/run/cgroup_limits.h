@@ -1,0 +1,51 @@
+/* Limits a service's memory, tasks and processor time with the kernel's controllers.
+ *
+ * A controller of version 1 has a hierarchy of its own, in which the service gets a cgroup below
+ * the monitor's. With version 2 the service's cgroup must be in one that passes the controller on.
+ * A cgroup that holds processes cannot, so under systemd the monitor's does not. Moving daemon and
+ * monitor into a leaf would be no remedy: systemd could then not start the daemon again beside a
+ * monitor that lives on. So the service's cgroup is made beside the monitor's instead.
+ *
+ * All cgroups of a service have the same name. Waits for no disk. Any process. */
+#ifndef HOLDFAST_RESOURCES_CGROUP_LIMITS_H
+#define HOLDFAST_RESOURCES_CGROUP_LIMITS_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+enum cgroup_limit {
+    LIMIT_MEMORY, /* MiB. */
+    LIMIT_TASKS,  /* Processes and threads. */
+    LIMIT_CPU,    /* Percent of one processor. */
+    LIMIT_COUNT
+};
+
+/* A zeroed struct limits nothing. */
+struct cgroup_limits {
+    char *folders[LIMIT_COUNT]; /* Owned; NULL: no such limit. */
+    const char *unified;        /* One of them, if any is of version 2. */
+};
+
+const char *cgroup_limit_controller(enum cgroup_limit limit); /* "memory", "pids", "cpu" */
+
+/* Add a limit for the service whose cgroup of version 2 is, or would be, `cgroup`. Returns false
+ * with errno; ENOTSUP if the controller is not to be had. */
+bool cgroup_limits_add(struct cgroup_limits *l, const char *cgroup, enum cgroup_limit limit,
+                       uint32_t value);
+/* Move the calling process into the cgroup of a limit, if there is such a limit. False with
+ * errno. */
+bool cgroup_limits_enter(const struct cgroup_limits *l, enum cgroup_limit limit);
+/* Return whether the kernel has killed a process for memory, or refused a task. */
+bool cgroup_limits_were_hit(const struct cgroup_limits *l, enum cgroup_limit limit);
+/* Take the limit off the processor time: killed processes need that time to end. */
+void cgroup_limits_lift_cpu(const struct cgroup_limits *l);
+/* Remove the cgroups, and free. Returns false, and keeps the rest, while something runs in one. */
+bool cgroup_limits_remove(struct cgroup_limits *l);
+
+/* Get the folder in which cgroups with that limit are made, for a monitor whose cgroup of version 2
+ * is `own`; NULL if there is none. The caller frees it. */
+char *cgroup_limits_home(const char *own, enum cgroup_limit limit);
+/* Remove what cgroup_limits_add() has made for `cgroup`, after its guardian was killed. */
+void cgroup_limits_forget(const char *cgroup);
+
+#endif

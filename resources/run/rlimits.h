@@ -1,0 +1,19 @@
+/* Reads limits of setrlimit(2) as people write them. Pure. */
+#ifndef HOLDFAST_RESOURCES_RLIMITS_H
+#define HOLDFAST_RESOURCES_RLIMITS_H
+
+#include <stdbool.h>
+#include <sys/resource.h>
+
+struct rlimit_setting {
+    const char *text; /* What it was read from. */
+    __rlimit_resource_t resource;
+    struct rlimit limit;
+};
+
+/* Read NAME=VALUE or NAME=SOFT:HARD. NAME is as prlimit(1) has it, such as "nofile". A value is
+ * "unlimited", "infinity", or a number, perhaps with K, M or G (of 1024). Returns NULL, or what is
+ * wrong. `ret` borrows `text`. */
+const char *rlimit_read(const char *text, struct rlimit_setting *ret);
+
+#endif

@@ -1,0 +1,313 @@
+/* Follows a process by the events of its guardian, and reports to the monitor. */
+#include <inttypes.h>
+#include <stdio.h>
+#include <sys/wait.h>
+
+#include "base/clock.h"
+#include "base/error.h"
+#include "base/log.h"
+#include "resources/types/process/private.h"
+
+uint32_t process_stop_timeout_ms(const struct handler *h)
+{
+    return type_get_dword(h->context->type, h->context->newest, "StopTimeout");
+}
+
+static void status(const struct handler *h, enum handler_status s, uint32_t code, const char *text)
+{
+    h->context->events->status(s, code, text, h->context->data);
+}
+
+/* Report a failure once; later failures follow from it and are not reported. */
+static void fail_as(struct handler *h, enum handler_status how, uint32_t code, const char *text)
+{
+    if (h->state == PROCESS_FAILED || h->state == PROCESS_TERMINATING || h->state == PROCESS_GONE)
+        return;
+    h->state = PROCESS_FAILED;
+    uv_timer_stop(&h->timer);
+    status(h, how, code, text);
+}
+
+static void fail(struct handler *h, uint32_t code, const char *text)
+{
+    fail_as(h, HANDLER_FAILED, code, text);
+}
+
+const char *process_with_status(const struct handler *h, const char *text, struct arena *a)
+{
+    return h->status[0] != '\0' ? arena_printf(a, "%s; its last status: %s", text, h->status)
+                                : text;
+}
+
+const char *process_describe(struct arena *a, const char *who, int wait_status)
+{
+    if (WIFSIGNALED(wait_status))
+        return arena_printf(a, "%skilled by signal %d", who, WTERMSIG(wait_status));
+    return arena_printf(a, "%sexited with status %d", who, WEXITSTATUS(wait_status));
+}
+
+static void become_online(struct handler *h)
+{
+    h->state = PROCESS_ONLINE;
+    status(h, HANDLER_ONLINE, 0,
+           h->status[0] != '\0' ? arena_printf(&h->arena, "online: %s", h->status) : "online");
+}
+
+/* Wait for READY=1 if that is asked for, and then for the probes and ReadyCommand. */
+static void await_readiness(struct handler *h)
+{
+    h->state = PROCESS_WAITING;
+    if (h->awaits_notice)
+        return;
+    if (h->plan.commands[GUARDIAN_READY] != NULL)
+        guardian_run(h->guardian, GUARDIAN_READY);
+    else
+        become_online(h);
+}
+
+static void on_started(pid_t pid, void *data)
+{
+    struct handler *h = data;
+
+    h->started_ms = clock_boot_ms();
+    h->context->events->pid(pid, h->context->data);
+    if (h->state == PROCESS_STARTING && !h->plan.one_shot)
+        await_readiness(h);
+}
+
+static void on_not_started(uint32_t code, const char *text, void *data)
+{
+    /* Another node may have the controller that a limit needs. */
+    fail_as(data, code == ERROR_NOT_SUPPORTED ? HANDLER_CANNOT_ONLINE_HERE : HANDLER_FAILED, code,
+            text);
+}
+
+/* Return whether the command seems to have gone into the background: it exited with 0 soon after
+ * its start. */
+static bool is_backgrounded(const struct handler *h, int wait_status)
+{
+    enum { SOON_MS = 10000 };
+
+    return WIFEXITED(wait_status) && WEXITSTATUS(wait_status) == 0 &&
+           clock_boot_ms() - h->started_ms < SOON_MS;
+}
+
+static void on_exited(int wait_status, void *data)
+{
+    struct handler *h = data;
+    const char *text = process_describe(&h->arena, "", wait_status);
+
+    h->context->events->pid(0, h->context->data);
+    if (h->plan.one_shot && wait_status == 0) {
+        h->remark[0] = '\0';
+        if (h->state == PROCESS_STARTING)
+            await_readiness(h);
+        return;
+    }
+    if (h->remark[0] != '\0')
+        text = arena_printf(&h->arena, "%s: %s", text, h->remark);
+    else if (is_backgrounded(h, wait_status))
+        text = arena_printf(&h->arena,
+                            "%s soon after its start: CommandLine must stay in the "
+                            "foreground",
+                            text);
+    /* If the service is being stopped, any kind of exit is fine. */
+    if (h->state != PROCESS_STOPPING)
+        fail(h, ERROR_RESOURCE_FAILED, process_with_status(h, text, &h->arena));
+}
+
+static void on_ready_again(uv_timer_t *timer)
+{
+    struct handler *h = timer->data;
+
+    if (h->state == PROCESS_WAITING)
+        guardian_run(h->guardian, GUARDIAN_READY);
+}
+
+static void answer_check(struct handler *h, int wait_status, const char *remark)
+{
+    const char *text = "";
+    struct arena a = {0};
+
+    if (wait_status != 0)
+        text = remark[0] != '\0' ? arena_printf(&a, "its check failed: %s", remark)
+                                 : process_describe(&a, "CheckCommand ", wait_status);
+    h->context->events->alive(wait_status == 0, text, h->context->data);
+    arena_release(&a);
+}
+
+static void on_ran(enum guardian_command command, int wait_status, void *data)
+{
+    struct handler *h = data;
+    bool good = WIFEXITED(wait_status) && WEXITSTATUS(wait_status) == 0;
+    char remark[sizeof h->remark];
+
+    memcpy(remark, h->remark, sizeof remark);
+    h->remark[0] = '\0';
+    h->undone = h->plan.only_undo;
+    if (command == GUARDIAN_STOP) {
+        h->stop_ran = true;
+        h->stop_status = wait_status;
+    }
+    if (command == GUARDIAN_READY && h->state == PROCESS_WAITING) {
+        h->ready_failed = !good;
+        h->ready_status = wait_status;
+        memcpy(h->last_probe, remark, sizeof remark);
+        if (good)
+            become_online(h);
+        else
+            uv_timer_start(
+                &h->timer, on_ready_again,
+                type_get_dword(h->context->type, h->context->properties, "ReadyInterval"), 0);
+    } else if (command == GUARDIAN_CHECK && h->state == PROCESS_ONLINE) {
+        answer_check(h, wait_status, remark);
+    } else if (command == GUARDIAN_STOP && h->plan.one_shot && !good) {
+        log_warn("process", "%s: %s", h->context->resource,
+                 process_describe(&h->arena, "StopCommand ", wait_status));
+    } else if (command == GUARDIAN_STOP && h->state == PROCESS_STOPPING && !h->killed && !good) {
+        log_warn("process", "%s: %s; sending %s", h->context->resource,
+                 process_describe(&h->arena, "StopCommand ", wait_status),
+                 h->plan.stop_signal == SIGTERM ? "SIGTERM" : "its StopSignal");
+        guardian_stop(h->guardian, true);
+    } else if (command == GUARDIAN_STOP && !good) {
+        /* The service has ended, so StopCommand may have found nothing to stop. */
+        log_info("process", "%s: %s", h->context->resource,
+                 process_describe(&h->arena, "the service had already ended; StopCommand ",
+                                  wait_status));
+    }
+}
+
+static void on_remark(const char *text, void *data)
+{
+    struct handler *h = data;
+
+    snprintf(h->remark, sizeof h->remark, "%s", text);
+}
+
+/* Keep PendingTimeout from running out while the time lasts that the service has asked for. */
+static void on_extension(uv_timer_t *timer)
+{
+    struct handler *h = timer->data;
+
+    if (clock_boot_ms() >= h->extended_ms ||
+        (h->state != PROCESS_STARTING && h->state != PROCESS_WAITING &&
+         h->state != PROCESS_STOPPING))
+        uv_timer_stop(timer);
+    else
+        h->context->events->checkpoint(++h->checkpoint, h->context->data);
+}
+
+static void on_notified(const struct guardian_notice *notice, void *data)
+{
+    enum { CHECKPOINT_MS = 200 };
+    struct handler *h = data;
+
+    snprintf(h->status, sizeof h->status, "%s", notice->status);
+    if (notice->extend_ms != 0) {
+        h->extended_ms = clock_boot_ms() + notice->extend_ms;
+        uv_timer_start(&h->extension, on_extension, 0, CHECKPOINT_MS);
+    }
+    if (!notice->ready || !h->awaits_notice)
+        return;
+    h->awaits_notice = false;
+    if (h->state == PROCESS_WAITING)
+        await_readiness(h);
+}
+
+static void on_stalled(void *data)
+{
+    struct handler *h = data;
+    char text[80];
+
+    if (h->state != PROCESS_ONLINE || h->context->unwatched)
+        return;
+    snprintf(text, sizeof text, "it hangs: no WATCHDOG=1 in WatchdogTimeout (%" PRIu32 " ms)",
+             h->plan.watchdog_ms);
+    fail(h, ERROR_RESOURCE_FAILED, process_with_status(h, text, &h->arena));
+}
+
+static void on_exceeded(const char *text, void *data)
+{
+    fail(data, ERROR_RESOURCE_FAILED, text);
+}
+
+static void on_lost(void *data)
+{
+    struct handler *h = data;
+
+    h->context->events->pid(0, h->context->data);
+    h->lost = true;
+    fail(h, ERROR_RESOURCE_FAILED, "its guardian process was killed");
+}
+
+static void report_gone(struct handler *h)
+{
+    /* Nothing but StopCommand ends a one-shot command, so its failure is that of the stop. */
+    bool is_left = h->state == PROCESS_STOPPING && h->plan.one_shot && h->stop_status != 0;
+
+    h->state = PROCESS_GONE;
+    if (is_left)
+        status(h, HANDLER_FAILED, ERROR_RESOURCE_FAILED,
+               process_describe(&h->arena, "it may not be undone: StopCommand ", h->stop_status));
+    else if (h->misinstructed)
+        status(h, HANDLER_FAILED, ERROR_INVALID_DATA,
+               "the instructions cannot be read; it was stopped the usual way instead");
+    else if (h->killed)
+        status(h, HANDLER_OFFLINE, 0,
+               arena_printf(&h->arena, "did not stop in StopTimeout (%" PRIu32 " ms): killed",
+                            process_stop_timeout_ms(h)));
+    else
+        status(h, HANDLER_OFFLINE, 0, "offline");
+}
+
+void process_on_late_gone(uv_timer_t *timer)
+{
+    report_gone(timer->data);
+}
+
+/* If the guardian was killed and could not run StopCommand, start a new guardian to run it. This is
+ * tried only once. Returns whether a guardian was started. */
+static bool undo_for_lost_guardian(struct handler *h)
+{
+    if (!h->lost || h->hurried || h->plan.only_undo || h->started_ms == 0 ||
+        h->plan.commands[GUARDIAN_STOP] == NULL)
+        return false;
+    h->plan.only_undo = true;
+    h->plan.undo_ms = process_stop_timeout_ms(h);
+    h->guardian = guardian_start(h->context->guardians, &h->plan, &process_guardian_events, h);
+    return true;
+}
+
+static void on_gone(void *data)
+{
+    struct handler *h = data;
+
+    uv_timer_stop(&h->timer);
+    guardian_free(h->guardian);
+    h->guardian = NULL;
+    if (undo_for_lost_guardian(h))
+        return;
+    /* If the second guardian has failed, too, wait out the TerminateBudget, as for a lost node. */
+    if (h->plan.only_undo && !h->undone && !h->hurried) {
+        uv_timer_start(&h->timer, process_on_late_gone, h->plan.budget_ms, 0);
+        return;
+    }
+    /* If the service ended without an order to stop, terminate() follows, and finds no guardian. */
+    if (h->state == PROCESS_STOPPING || h->state == PROCESS_TERMINATING)
+        report_gone(h);
+    else
+        fail(h, ERROR_RESOURCE_FAILED, "its processes are gone");
+}
+
+const struct guardian_events process_guardian_events = {
+    .started = on_started,
+    .not_started = on_not_started,
+    .exited = on_exited,
+    .ran = on_ran,
+    .remark = on_remark,
+    .notified = on_notified,
+    .stalled = on_stalled,
+    .exceeded = on_exceeded,
+    .lost = on_lost,
+    .gone = on_gone,
+};

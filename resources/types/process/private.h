@@ -1,0 +1,61 @@
+/* One life of a process. Private to this folder. */
+#ifndef HOLDFAST_RESOURCES_PROCESS_PRIVATE_H
+#define HOLDFAST_RESOURCES_PROCESS_PRIVATE_H
+
+#include "resources/types/handler.h"
+
+enum process_state {
+    PROCESS_IDLE,
+    PROCESS_STARTING, /* Until the shell runs; with OneShot, until it has exited. */
+    PROCESS_WAITING,  /* Until all that tells its readiness has succeeded. */
+    PROCESS_ONLINE,
+    PROCESS_STOPPING,
+    PROCESS_TERMINATING,
+    PROCESS_FAILED, /* Reported; the monitor's terminate() follows. */
+    PROCESS_GONE,
+};
+
+struct handler {
+    const struct handler_context *context;
+    enum process_state state;
+    struct arena arena;
+    struct guardian *guardian; /* NULL before the start and when gone. */
+    struct guardian_plan plan;
+    uint64_t started_ms;  /* When the command began, by clock_boot_ms(). */
+    uv_timer_t timer;     /* Next run of ReadyCommand; end of StopTimeout; a delayed report. */
+    bool ready_failed;    /* A run of ReadyCommand has failed. */
+    int ready_status;     /* Wait status of the last run of ReadyCommand. */
+    char remark[320];     /* Why a probe has failed, or which limit was hit; "": nothing to say. */
+    char last_probe[320]; /* The remark on the last run of ReadyCommand. */
+    char status[320];     /* The last STATUS of sd_notify(3). */
+    bool awaits_notice;   /* READY=1 is needed, and has not come. */
+    uv_timer_t extension; /* Shows progress until `extended_ms`. */
+    uint64_t extended_ms; /* The service has asked for time until then, by clock_boot_ms(). */
+    uint32_t checkpoint;
+    unsigned open_handles;
+    int stop_status;    /* Wait status of the last run of StopCommand. */
+    bool stop_ran;      /* A run of StopCommand has ended. */
+    bool killed;        /* StopTimeout ran out. */
+    bool misinstructed; /* The offline instruction was not valid. */
+    bool lost;          /* The guardian was killed, so it has not run StopCommand. */
+    bool undone;        /* Another guardian has run StopCommand instead. */
+    bool hurried;       /* There is no time for StopCommand. */
+};
+
+/* plan.c */
+
+/* Fill in the plan, and `awaits_notice`, from the properties. Returns NULL, or what is wrong with
+ * one of them. Reads no file and looks up no name. */
+const char *process_make_plan(struct handler *h);
+
+/* events.c */
+
+/* Get the newest value, which may have been set while the resource ran. */
+uint32_t process_stop_timeout_ms(const struct handler *h);
+void process_on_late_gone(uv_timer_t *timer);
+const char *process_describe(struct arena *a, const char *who, int wait_status);
+/* Add to `text` what the service has last said about itself. */
+const char *process_with_status(const struct handler *h, const char *text, struct arena *a);
+extern const struct guardian_events process_guardian_events;
+
+#endif
