@@ -7,7 +7,7 @@ import re
 import signal
 
 import pytest
-from hosts import TOP, cluster, wait_for
+from hosts import TOP, at_once, cluster, wait_for
 
 numbers = itertools.count(1000)
 PLAIN = "ExecStart=/bin/sleep 8NUMBER\nRestart=always\nRestartSec=0\n"
@@ -249,16 +249,17 @@ def test_nginx_of_the_page_moves_at_a_shutdown_and_ends_with_the_lease():
     page = (TOP / "docs/types/systemd.md").read_text()
     disable, create, release, guard = re.findall(r"(?:^    .*\n)+", page, re.MULTILINE)[:4]
 
+    def prepare(n):
+        n.write("/etc/systemd/system/nginx.service.d/witness.conf", "[Service]\nExecStopPost="
+                "/bin/sh -c 'holdfast --json resource show user >/shared/%H'\n")
+        n.sh(disable + guard + "! systemctl start nginx")
+
     def owner(asked):
         shown = asked.wait("group", "web", "Online")
         return next(n for n in nodes if n.name == shown["owner"])
 
     with cluster(3, lease_ms=3000) as nodes:
-        for n in nodes:
-            n.sh(disable + guard + "! systemctl start nginx")
-            n.write("/etc/systemd/system/nginx.service.d/witness.conf", "[Service]\nExecStopPost="
-                    "/bin/sh -c 'holdfast --json resource show user >/shared/%H'\n")
-            n.sh("systemctl daemon-reload")
+        at_once(nodes, prepare)
         nodes[0].sh(create)
         # While this one stops, nginx is to stay; systemd by itself would not wait for that.
         nodes[0].sh("holdfast resource create web/user --type dummy OfflineDelay=500;"
@@ -278,5 +279,6 @@ def test_nginx_of_the_page_moves_at_a_shutdown_and_ends_with_the_lease():
             wait_for(lambda: any(n.pids("^nginx: master") for n in nodes if n is not second),
                      "it runs elsewhere", 60)
             assert not second.pids("^nginx: ")
-        second.sh(release)
-        assert not second.pids("^nginx: ")
+        second.sh("rm /etc/systemd/system/nginx.service.d/cluster.conf; systemctl daemon-reload")
+        assert not second.succeeds("systemctl start nginx")
+        second.sh(release + "systemctl start nginx")

@@ -52,7 +52,7 @@ static int read_unit(struct driver *d, struct service *ret)
                       ret);
     if (rc == 0 && manager.unit[0] == '\0') {
         snprintf(manager.unit, sizeof manager.unit, "%s", ret->id);
-        manager.changed = true; /* Its signals were not recognized until now. */
+        manager.changed = true; /* The unit's signals were not recognized until now. */
     }
     return rc;
 }

@@ -1,4 +1,4 @@
-/* What systemd says about a unit at one moment. */
+/* The state and settings of a unit, as systemd has them at one moment. */
 #ifndef HOLDFAST_RESOURCES_SYSTEMD_SERVICE_H
 #define HOLDFAST_RESOURCES_SYSTEMD_SERVICE_H
 
@@ -7,7 +7,7 @@
 
 /* Members are named after systemd's properties. No text or list is NULL; lists end with NULL. */
 struct service {
-    const char *id; /* Its real name, also if it was asked for by an alias. */
+    const char *id; /* The unit's real name, also if it was asked for by an alias. */
     const char *load_state, *active_state, *sub_state, *unit_file_state, *result;
     const char *type, *slice, *control_group, *standard_input, *pam_name;
     const char **drop_in_paths, **consists_of, **triggered_by, **wanted_by, **required_by;
