@@ -217,6 +217,14 @@ test-kernel:
 	@$(MAKE) --no-print-directory -j$$(nproc) MODE=release build manuals
 	@/usr/bin/python3 -m pytest -q -rs -p no:cacheprovider tests/kernel
 
+# `make test-types`: the resource types on machines in namespaces, with the tests that take long.
+.PHONY: test-types
+test-types:
+	@scripts/deps --tests
+	@$(MAKE) --no-print-directory -j$$(nproc) MODE=release build bench-failover-programs
+	@HOLDFAST_TEST_LONG=1 HOLDFAST_TEST_MODE=release /usr/bin/python3 -m pytest -q -rfEs \
+	    -p no:cacheprovider -n 2 --dist loadgroup tests/types tests/cluster/test_outcomes.py
+
 # `make lint`: the linters, on what has changed (docs/internals/testing.md).
 .PHONY: lint
 lint:
@@ -337,6 +345,7 @@ help:
 	@echo "make            build (installing what is missing first)"
 	@echo "make run        save a guest on one of three fresh nodes, resume it on another"
 	@echo "make test       all tests that need no container engine"
+	@echo "make test-types  guests, agents, addresses, disks, containers, with the tests that take long"
 	@echo "make test-kernel  out-of-memory killer, watchdogs, frozen disks, on Debian's kernel, emulated"
 	@echo "make lint       the linters, on what has changed; a part of make test"
 	@echo "make unit-PART  one part's unit tests: $(PARTS) cli clusapi"
