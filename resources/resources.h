@@ -16,8 +16,9 @@
  *   the kernel is ending them (base/dying_mark.h).
  * - No call of monitor.h blocks. A running resource costs no work between its checks.
  *
- * If a resource hands a task to another service of the machine (a cron job, a systemd unit), the
- * code does not promise that the task ends. And if the monitor and its guardians are all killed by
+ * What a driver holds (a guest, a unit, an address, a mount) counts as one of these processes. If a
+ * `process` hands a task to another service of the machine, such as cron, the code does not promise
+ * that the task ends. And if the monitor and its guardians are all killed by
  * SIGKILL at once on a machine that allows no PID namespace, only the main processes are sure to
  * end (the node warns of this).
  *
@@ -35,8 +36,10 @@
  *   lease.h              the right to run anything
  *   self_fencing.h, watchdog.h  resetting the node if something outlives the lease
  *   unit.h, life.h       one resource: its states, and the order that it runs by
- *   handler.h            what a type does: dummy.h, process.h
- *   guardian.h           the process above each process resource
+ *   handler.h            what a type does: dummy/, process/, and driven.h for all others
+ *   driver.h             the process that looks after one resource of such a type
+ *   guardian.h           the process above each process resource, and above each driver
+ *   holds.h              what a guardian ends besides its own descendants
  *   pid_namespace.h      lets the kernel end the services if all guardians are killed
  *   leftover.h           ending what an earlier monitor left running
  *   self.h               names, descriptors, the out-of-memory killer

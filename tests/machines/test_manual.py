@@ -70,7 +70,10 @@ def test_an_address_moves_with_its_service(machines: list[Machine]) -> None:
     n1.run("holdfast", "resource", "create", "web/server", "--type", "process",
            "CommandLine=exec python3 -m http.server 80")
     n1.run("holdfast", "group", "online", "web", "--node", "n1", "--wait")
-    n1.run("sh", "-ec", example("resource-types.md", "web/address"))
+    n1.run("holdfast", "resource", "create", "web/address", "--type", "address",
+           f"Address={ADDRESS}")
+    n1.run("holdfast", "resource", "online", "address", "--wait")
+    n1.run("holdfast", "resource", "depend", "server", "--on", "address")
     assert holders(machines) == [n1]
     machines[2].run("python3", "-c", f"import urllib.request as r; r.urlopen('http://{ADDRESS}')")
 
@@ -82,17 +85,6 @@ def running(machines: list[Machine], line: str) -> dict[str, str]:
     """On which of them a command runs, with its number."""
     found = {m.name: m.try_run("pgrep", "-o", "-f", line).stdout.strip() for m in machines}
     return {name: pid for name, pid in found.items() if pid}
-
-
-def test_an_address_does_not_outlive_who_holds_it(machines: list[Machine]) -> None:
-    first = owner(machines, "web")
-    for line in ("http.server", "valid_lft", "valid_lft"):  # Then it fails over.
-        killed = running(machines, line)
-        owner(machines, "web").run("pkill", "-9", "-f", line)
-        wait_for(lambda: holder(machines) and running(machines, line) not in ({}, killed),
-                 "it runs again")
-        wait_for(lambda: holder(machines) == owner(machines, "web"), "its node has the address")
-    assert owner(machines, "web") != first
 
 
 def test_a_node_that_is_cut_off_has_no_address(machines: list[Machine]) -> None:
@@ -118,22 +110,13 @@ def test_a_command_that_prepares_the_end(machines: list[Machine]) -> None:
     assert "killed" not in str(server), server
 
 
-def test_a_disk_is_mounted_for_the_service_alone(machines: list[Machine]) -> None:
-    n1 = machines[0]
-    line = example("resource-types.md", "LABEL=web")
-    n1.run("sh", "-ec", line.replace("mount LABEL=web", "mount -t tmpfs web"))
-    n1.run("holdfast", "group", "online", "web", "--node", "n1", "--wait")
-    pid = n1.run("pgrep", "-f", "http.server").split()[0]
-    assert "web /srv tmpfs" in n1.path(f"/proc/{pid}/mounts").read_text()
-    assert "web /srv tmpfs" not in n1.run("cat", "/proc/1/mounts")
-
-
 def test_a_unit_of_systemd(machines: list[Machine]) -> None:
     n1 = machines[0]
     for machine in machines:
         machine.path("/etc/systemd/system/nginx.service").write_text(UNIT)
         machine.run("systemctl", "daemon-reload")
-    n1.run("sh", "-ec", example("resource-types.md", "web/nginx"))
+    n1.run("holdfast", "group", "online", "web", "--node", "n1", "--wait")
+    n1.run("holdfast", "resource", "create", "web/nginx", "--type", "systemd:nginx")
     n1.run("holdfast", "resource", "online", "nginx", "--wait")
     assert list(running(machines, "^sleep 4711")) == ["n1"]
     n1.run("holdfast", "group", "move", "web", "--to", "n2", "--wait")
@@ -141,20 +124,6 @@ def test_a_unit_of_systemd(machines: list[Machine]) -> None:
     machines[1].run("systemctl", "stop", "nginx")
     wait_for(lambda: running(machines, "^sleep 4711"), "it was started again")
     assert list(running(machines, "^sleep 4711")) == [owner(machines, "web").name]
-
-
-def test_a_unit_that_is_stopped_while_it_starts(machines: list[Machine]) -> None:
-    n1 = machines[0]
-    n1.run("holdfast", "group", "offline", "web", "--wait")
-    slow = n1.path("/usr/local/sbin/systemctl")
-    slow.write_text('#!/bin/sh\n[ "$1" = start ] && sleep 0.5\nexec /usr/bin/systemctl "$@"\n')
-    slow.chmod(0o755)
-    n1.run("sh", "-ec", "holdfast group online web --node n1; holdfast group cancel web")
-    wait_for(lambda: ask(n1, "group", "show", "web")["operation"] is None, "it has ended")
-    n1.run("holdfast", "group", "offline", "web", "--wait")  # The address may have been Online.
-    assert running(machines, "^sleep 4711") == {}
-    slow.unlink()
-    n1.run("holdfast", "group", "online", "web", "--wait")
 
 
 def query(machine: Machine, text: str) -> list[str]:
@@ -181,7 +150,7 @@ def fail_over(machines: list[Machine], leave: Callable[[Machine], object]) -> Ma
 def test_a_database_keeps_its_rows(machines: list[Machine]) -> None:
     n1 = machines[0]
     places = {"each": machines, "any": [n1]}
-    for where, command in commands("docs/resource-types.md", "**A PostgreSQL**", "**"):
+    for where, command in commands("docs/types/postgresql.md", "## On a file server", "## "):
         at_once(places[where], lambda machine, line=command: machine.run("sh", "-c", line))
     assert owner(machines, "db") != n1  # It has been moved.
 

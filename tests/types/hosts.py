@@ -1,5 +1,5 @@
-"""Clusters for the tests of resource types: each node on a machine of its own, with its own systemd,
-network, mounts and processes (tests/machines/machines.py), and with the programs of the build tree.
+"""Clusters for the tests of resource types: each node on a machine with its own systemd, network,
+mounts and processes (tests/machines/machines.py), and with the programs of the build tree.
 
     with cluster(3) as (n1, n2, n3):
         n1.holdfast("group", "create", "web")
@@ -67,7 +67,7 @@ class Host:
         return [int(pid) for pid in self.machine.try_run("pgrep", "-f", pattern).stdout.split()]
 
     def install(self, peers: list[Machine], lease_ms: int | None) -> None:
-        """The programs are copied: the tree may be below /tmp, which machines have for themselves."""
+        """The programs are copied: the tree may be below /tmp, and machines have their own."""
         programs = {"sbin": ["holdfastd", "holdfast-monitor"], "bin": ["holdfast"],
                     "lib/holdfast": [f"drivers/{d.name}" for d in (BUILD / "drivers").iterdir()]}
         for folder, names in programs.items():
@@ -89,7 +89,8 @@ class Host:
 
     def cut(self) -> None:
         """Off from the other nodes, but not from clients."""
-        self.sh("""nft 'add table inet cut; add chain inet cut in { type filter hook input priority 0; }'
+        self.sh("""nft add table inet cut
+                   nft 'add chain inet cut in { type filter hook input priority 0; }'
                    nft add rule inet cut in iifname eth0 tcp dport 7400 drop
                    nft add rule inet cut in iifname eth0 tcp sport 7400 drop""")
 
