@@ -24,7 +24,7 @@ _Noreturn void exec_command(const struct exec_order *o);
 /* Become `user`, with its groups, HOME, USER and LOGNAME; false with errno. Call it only after a
  * fork: name services may take long. */
 bool exec_become_user(const char *user);
-/* The same with `group`, unless it is NULL, instead of the user's first one. */
+/* Like exec_become_user(); `group`, unless it is NULL, replaces the user's first one. */
 bool exec_become(const char *user, const gid_t *group);
 /* Look up a group, after a fork; false with errno, ENOENT if there is none. */
 bool exec_find_group(const char *group, gid_t *ret);

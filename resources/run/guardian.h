@@ -103,7 +103,7 @@ struct guardian_plan {
     uint32_t limits[LIMIT_COUNT]; /* 0: none. If one cannot be set, the service does not start. */
     bool any_tasks;               /* Do not end the service for the number of its tasks. */
     uint32_t output_mib_s; /* End the service if it keeps writing more to its log; 0: never. */
-    /* These must succeed before their command runs, which may be "". NULL: none. */
+    /* Probes must succeed before their command runs, which may be "". NULL: none. */
     const struct probe *probes[GUARDIAN_COMMAND_COUNT][GUARDIAN_PROBES_MAX];
     uint32_t probe_ms; /* The longest time for one probe. */
     int stop_signal;   /* Sent to the main process's group instead of SIGTERM; 0: SIGTERM. */
@@ -112,12 +112,12 @@ struct guardian_plan {
     uint32_t watchdog_ms; /* With `notify`: the longest time between two WATCHDOG=1; 0: any. */
 };
 
-/* What a service has said by sd_notify(3). The guardian gathers messages that come in quick
+/* A summary of messages by sd_notify(3). The guardian gathers messages that come in quick
  * succession. */
 struct guardian_notice {
-    bool ready;         /* It has said READY=1, now or earlier. */
-    uint32_t extend_ms; /* It asks for this time from now on; 0: it does not ask. */
-    const char *status; /* Its last STATUS; "": none. */
+    bool ready;         /* The service has said READY=1, now or earlier. */
+    uint32_t extend_ms; /* Time that the service asks for, from now on; 0: none. */
+    const char *status; /* The last STATUS; "": none. */
 };
 
 /* Any but gone() may be NULL. */

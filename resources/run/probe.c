@@ -117,7 +117,7 @@ static int dial_any(const struct probe *p, uint64_t end_ms, const char **ret_why
     }
     for (const struct addrinfo *to = all; to != NULL && fd < 0; to = to->ai_next) {
         fd = dial(to, end_ms);
-        if (error != ECONNREFUSED) /* That says more than a family which the machine lacks. */
+        if (error != ECONNREFUSED) /* A refusal says more than a family which the machine lacks. */
             error = errno;
     }
     freeaddrinfo(all);

@@ -9,7 +9,7 @@
 #include "base/value.h"
 
 struct probe {
-    const char *text; /* What it was read from. */
+    const char *text; /* The probe as the user wrote it. */
     const char *host, *port;
     const char *request; /* NULL: a connection is enough. */
 };
@@ -17,7 +17,7 @@ struct probe {
 /* Read PORT, HOST:PORT or [IPV6]:PORT; the host of a bare port is "localhost". Returns NULL, or
  * what is wrong. `ret` lives in `a`, and borrows `text`. Pure. */
 const char *probe_read_tcp(const char *text, struct arena *a, struct probe *ret);
-/* The same for http://HOST[:PORT][/PATH]. */
+/* Like probe_read_tcp(), for http://HOST[:PORT][/PATH]. */
 const char *probe_read_http(const char *text, struct arena *a, struct probe *ret);
 
 /* Connect, and send the request: its answer must have a status from 200 to 399. Returns false with

@@ -6,7 +6,7 @@
 #include <sys/resource.h>
 
 struct rlimit_setting {
-    const char *text; /* What it was read from. */
+    const char *text; /* The limit as the user wrote it. */
     __rlimit_resource_t resource;
     struct rlimit limit;
 };

@@ -8,13 +8,13 @@
 /* How long killed processes may take to die before the guardian looks for them again. */
 enum { KILL_ROUND_MS = 20, KILL_ROUND_MS_MAX = 500 };
 
-/* What the service has said by sd_notify(3). Times are of clock_boot_ms(); 0: none. */
+/* The service's messages by sd_notify(3). Times are of clock_boot_ms(); 0: none. */
 struct warden_notify {
     int socket; /* -1: none. */
     char address[16];
     bool ready;
     char status[GUARDIAN_TEXT_BYTES];
-    uint64_t extended_ms; /* It has asked for time until then, and the monitor does not know. */
+    uint64_t extended_ms; /* End of an extension that the monitor has not heard of. */
     uint64_t tell_ms;     /* When to tell the monitor what is new. */
     uint64_t told_ms;
     uint64_t stall_ms; /* When WATCHDOG=1 is overdue. */
@@ -35,7 +35,7 @@ struct warden {
     int link, signals, log;
     int timer; /* -1: none. */
     uint64_t armed_ms;
-    bool rests; /* It is no lookout: lease_end.h. */
+    bool rests; /* The guardian is no lookout: lease_end.h. */
     int exec;   /* Pipe that tells whether the main process became the shell; -1: that is known. */
     pid_t main; /* 0 once it has ended. */
     pid_t main_group;

@@ -77,7 +77,8 @@ def node():
         line = "exec sleep 1000"
         if LONG:
             subprocess.run(["make", "-sC", TOP, "build/release/tests/bench/beat"], check=True)
-            n1.path("/tmp/beat").write_bytes((BUILD.parent / "release/tests/bench/beat").read_bytes())
+            beat = BUILD.parent / "release/tests/bench/beat"
+            n1.path("/tmp/beat").write_bytes(beat.read_bytes())
             line = "chmod +x /tmp/beat; exec /tmp/beat /tmp/beats 2"
         start(n1, "bystander", "process", f"CommandLine={line}")
         n1.wait("resource", "bystander", "Online")
@@ -95,7 +96,8 @@ def bystander(node):
     yield
     assert seen() == before
     if LONG:
-        times = [int(line.split()[0]) for line in node.path("/tmp/beats").read_text().split("\n")[:-1]]
+        lines = node.path("/tmp/beats").read_text().split("\n")[:-1]
+        times = [int(line.split()[0]) for line in lines]
         gap_ms = max(later - earlier for earlier, later in zip(times, times[1:])) / 1e6
         print(f" longest gap: {gap_ms:.0f} ms")
         assert gap_ms <= GAP_MS_MOST

@@ -130,8 +130,9 @@ def test_notify_waits_for_ready_from_the_service_alone(node, service):
                   f"until test -e {name}.go; do sleep 0.02; done; "
                   "systemd-notify --ready --status=serving; exec sleep 1000",
                   "ReadyNotify=on", "User=daemon")
-    wait_for(lambda: service.file("socket").exists() and service.file("socket").read_text(), "socket")
-    node.sh(f"NOTIFY_SOCKET=$(cat /tmp/{name}.socket) setpriv --reuid nobody systemd-notify --ready")
+    file = service.file("socket")
+    address = wait_for(lambda: file.exists() and file.read_text().strip(), "it tells its socket")
+    node.sh(f"NOTIFY_SOCKET={address} setpriv --reuid nobody systemd-notify --ready")
     service.file("go").touch()
     shown = service.wait("Online")
     assert shown["tells_ready"]
@@ -172,3 +173,11 @@ def test_a_limit_without_its_controller_is_refused(node, service):
     service.start("touch ran; exec sleep 1000", "MemoryMax=100")
     assert "MemoryMax needs the cgroup controller memory" in service.cause()
     assert not node.path("/tmp/ran").exists()
+
+
+def test_a_one_shot_command_is_undone_when_the_monitor_is_killed(node, service):
+    service.start("true", "OneShot=on", "HostProcesses=on",
+                  f"StopCommand=touch {service.name}.undone")
+    assert service.wait("Online")["tells_ready"]
+    node.sh("kill -KILL $(cat /var/lib/holdfast/monitor.pid)")
+    wait_for(service.file("undone").exists, "it is undone")

@@ -242,7 +242,7 @@ static void on_lost(void *data)
 
 static void report_gone(struct handler *h)
 {
-    /* Nothing but StopCommand ends a one-shot command, so its failure is that of the stop. */
+    /* A one-shot command is undone only by StopCommand: if that fails, the stop has failed. */
     bool is_left = h->state == PROCESS_STOPPING && h->plan.one_shot && h->stop_status != 0;
 
     h->state = PROCESS_GONE;
