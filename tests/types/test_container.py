@@ -300,7 +300,7 @@ def test_it_is_ended_after_all_of_holdfast_was_killed(engine):
     box = Box(engine).online()
     sleepers = box.sleepers()
     pids = " ".join(map(str, box.node.pids("holdfast-monitor|hf-guardian|drivers/container")))
-    box.node.sh(f"kill -STOP {pids}; kill -KILL {pids}")
+    box.node.sh(f"kill -STOP {pids} || :; kill -KILL {pids} || :")  # Some may end by themselves.
     wait_for(lambda: not set(sleepers) & set(box.sleepers()), "it is killed")
     box.node.wait("node", "n1", "Up")
 
