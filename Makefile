@@ -223,7 +223,8 @@ test-types:
 	@scripts/deps --tests
 	@$(MAKE) --no-print-directory -j$$(nproc) MODE=release build bench-failover-programs
 	@HOLDFAST_TEST_LONG=1 HOLDFAST_TEST_MODE=release /usr/bin/python3 -m pytest -q -rfEs \
-	    -p no:cacheprovider -n 2 --dist loadgroup tests/types tests/cluster/test_outcomes.py
+	    -p no:cacheprovider -n 2 --dist loadgroup tests/types tests/cluster/test_outcomes.py \
+	    tests/chaos/test_mixed.py
 
 # `make lint`: the linters, on what has changed (docs/internals/testing.md).
 .PHONY: lint
@@ -279,7 +280,7 @@ INSTALLED  = $(PREFIX)/sbin/holdfastd $(PREFIX)/sbin/holdfast-monitor $(PREFIX)/
     $(MANDIR)/man1/holdfast.1 $(MANDIR)/man5/holdfast.conf.5 $(MANDIR)/man8/holdfastd.8 \
     $(MANDIR)/man8/holdfast-monitor.8 $(COMPLETION)/holdfast $(UNITDIR)/holdfastd.service $(SAMPLE) \
     $(PREFIX)/bin/holdfast-faults $(MANDIR)/man1/holdfast-faults.1 $(COMPLETION)/holdfast-faults \
-    $(addprefix $(PREFIX)/lib/holdfast/drivers/,$(DRIVER_NAMES)) \
+    $(addprefix $(PREFIX)/lib/holdfast/drivers/,$(DRIVER_NAMES)) $(dir $(SAMPLE))replicated-postgresql \
     $(addprefix $(FAULTS)/,$(FAULTS_PARTS) faults-shim.so cluster docker-compose.yml)
 # What holdfast-faults works with: tests/faults, and of tests/chaos what is not for this tree only.
 FAULTS       = $(PREFIX)/lib/holdfast
@@ -328,6 +329,7 @@ install-files: install-programs install-faults manuals
 	$(call to,644,$(BUILD)/manuals/holdfastd.8,$(MANDIR)/man8/holdfastd.8)
 	$(call to,644,$(BUILD)/manuals/holdfast-monitor.8,$(MANDIR)/man8/holdfast-monitor.8)
 	$(call to,644,$(BUILD)/manuals/holdfast.conf,$(SAMPLE))
+	$(call to,755,scripts/replicated-postgresql,$(dir $(SAMPLE))replicated-postgresql)
 
 # What `make install` put there. The configuration and the data stay.
 uninstall:

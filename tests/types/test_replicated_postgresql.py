@@ -110,7 +110,7 @@ def running():
     with cluster(3, lease_ms=6000, clients=1) as (*nodes, client):
         script = (TOP / "scripts/replicated-postgresql").read_text()
         for node in nodes:
-            node.write("/tmp/scripts/replicated-postgresql", script)
+            node.write("/usr/share/holdfast/replicated-postgresql", script)
             node.sh(f"cd /tmp\n{EVERYWHERE}")
         nodes[0].holdfast("cluster", "set", "QuarantineThreshold=0")
         nodes[0].sh(ON_N1)
