@@ -90,6 +90,20 @@ release:
     return incarnation;
 }
 
+/* A monitor that has ended everything removes its pid file. One that was killed may have left
+ * guests, addresses and mounts, and has run no StopCommand to its end. */
+static bool has_ended_in_order(const struct config *config)
+{
+    char *pid = small_file_read(config->data_dir, "monitor.pid");
+    bool in_order = pid == NULL;
+
+    free(pid);
+    if (!in_order)
+        log_warn("farewell", "the monitor was killed and may have left something: the other nodes "
+                             "wait until the lease has run out");
+    return in_order;
+}
+
 static bool wait_until_nothing_runs(const struct config *config)
 {
     uint64_t until_ms = clock_boot_ms() + MONITOR_MS_MAX;
@@ -99,7 +113,7 @@ static bool wait_until_nothing_runs(const struct config *config)
             return false;
         usleep(POLL_US);
     }
-    return !reset_mark_is_set(config->data_dir);
+    return !reset_mark_is_set(config->data_dir) && has_ended_in_order(config);
 }
 
 /* ------------------------------------------------------------------ the others */

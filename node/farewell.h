@@ -9,6 +9,7 @@
  * - no daemon runs on this folder meanwhile, because farewell() holds the daemon's lock;
  * - the monitor's lock is free only when the monitor and all its guardians, and so all services,
  *   are gone (resources/run/guardian.h), and the message is sent only after that;
+ * - the monitor was not killed, so it has also ended what is no process of its own (holds.h);
  * - nothing can run later in the incarnation that the message names: the next daemon finds no
  *   monitor that holds its lease, and joins with a new incarnation;
  * - so the message stays true however late it comes, and the state machine drops it if the node has

@@ -192,6 +192,20 @@ static bool lead_is_passed_on(const struct daemon *d)
 
 /* --------------------------------------------------------------------- goodbye */
 
+/* Return whether it is certain that nothing runs here. Only a monitor that serves can tell: after a
+ * monitor was killed, the next one first ends what is left, and that may take any time. */
+static bool nothing_runs(const struct daemon *d)
+{
+    return !d->stranded && d->monitor != NULL && monitor_is_ready(d->monitor) &&
+           executor_is_idle(d->executor);
+}
+
+/* Return whether a wait cannot make the goodbye possible, or is no longer needed for it. */
+static bool is_goodbye_decided(const struct daemon *d)
+{
+    return d->incarnation == 0 || d->stranded ? executor_is_idle(d->executor) : nothing_runs(d);
+}
+
 static void goodbye_done(uint32_t code, const struct reply *reply, void *data)
 {
     struct stop *s = data;
@@ -216,8 +230,8 @@ static void say_goodbye(struct stop *s)
     }
     /* Say no goodbye while something runs here: the other nodes would at once start what this node
      * owned. */
-    if (d->stranded || !executor_is_idle(d->executor)) {
-        log_warn("daemon", "services still run here, so this node does not report that it has "
+    if (!nothing_runs(d)) {
+        log_warn("daemon", "services may still run here, so this node does not report that it has "
                            "stopped: the others wait until its lease has ended");
         s->deadline_ms = 0;
         return;
@@ -226,8 +240,7 @@ static void say_goodbye(struct stop *s)
      * finds no incarnation to take over, and begins a new one. So the goodbye is true, however late
      * it is applied. */
     d->released = true;
-    if (d->monitor != NULL)
-        monitor_set_lease(d->monitor, 0, 0, 0); /* Not enforced: nothing runs here, or will. */
+    monitor_set_lease(d->monitor, 0, 0, 0); /* Not enforced: nothing runs here, or will. */
     struct command cmd = {.kind = COMMAND_NODE_DOWN,
                           .node_down = {.node = d->self,
                                         .incarnation = d->incarnation,
@@ -366,7 +379,7 @@ static void stop_advance(struct stop *s)
     }
     if (s->step == STOP_PASSING_LEADERSHIP &&
         (now >= s->deadline_ms ||
-         (executor_is_idle(d->executor) && (is_alone(s) || lead_is_passed_on(d))))) {
+         (is_goodbye_decided(d) && (is_alone(s) || lead_is_passed_on(d))))) {
         enter(s, STOP_SAYING_GOODBYE, GOODBYE_MS_MAX);
         say_goodbye(s);
     }

@@ -1,6 +1,9 @@
 """A daemon that is gone for good: its services move without waiting for the lease."""
 
+import os
 import pathlib
+import re
+import signal
 import subprocess
 
 from harness import BIN, IO_PENDING, MODE, Client, Cluster, wait_for
@@ -96,3 +99,23 @@ def test_the_others_know_why_a_daemon_cannot_start():
         c.script("start", "n2", check=False)
         for by in ("n1", "n3"):
             assert "member is damaged" in wait_for(lambda by=by: seen(by)["trouble"])
+
+
+def test_nobody_is_told_if_the_monitor_is_killed_while_it_ends(tmp_path):
+    """What its resources have in the machine is still there."""
+    begun = tmp_path / "begun"
+    with Cluster(1, lease_ms=LEASE_MS) as c:
+        client = Client(c)
+        assert client.change("group.create", name="g") == 0
+        assert client.change("resource.create", name="r", group="g", type="process", properties={
+            "CommandLine": "sleep 1000", "StopCommand": f"touch {begun}; sleep 1000"}) == 0
+        assert client.change("group.online", name="g") == IO_PENDING
+        client.wait_group("g", "Online")
+        client.close()
+        (c.dir / "n1" / "diverged").write_text("for the test\n")
+        c.kill_daemon("n1")
+        wait_for(begun.exists)
+        os.kill(int((c.dir / "n1" / "monitor.pid").read_text()), signal.SIGKILL)
+        said = wait_for(lambda: re.search("could be told|the monitor was killed",
+                                          (c.dir / "n1" / "log").read_text()))
+        assert said[0] == "the monitor was killed"

@@ -198,3 +198,22 @@ def test_what_has_stayed_online_ends_with_the_lease_under_a_frozen_monitor():
         node.sh("kill -STOP $(cat /var/lib/holdfast/monitor.pid)")
         # A guardian that still believed in the stop would wait for the whole budget.
         wait_for(lambda: not service.daemons(), "its guardian has ended it", 60)
+
+
+def test_a_node_says_no_goodbye_while_its_new_monitor_ends_a_leftover():
+    with cluster(1) as (node,):
+        node.write("/tmp/script", SCRIPT, 0o755)
+        service = Service(node)
+        node.holdfast("resource", "set", service.name, "TerminateBudget=0")
+        service.online()
+        service.file("terminate").write_text("exit 1")
+        victims = node.pids("holdfast-monitor|hf-guardian|drivers/script")
+        pids = " ".join(str(pid) for pid in victims)
+        node.sh(f"kill -STOP {pids}; kill -KILL {pids} || true")
+        wait_for(lambda: "terminate" in service.calls(), "the new monitor tries to end it")
+        node.sh("systemctl stop --no-block holdfastd")
+
+        def verdict():
+            log = node.sh("journalctl -u holdfastd")
+            return re.search("node-stopped|does not report that it has stopped", log)
+        assert wait_for(verdict, "the daemon has decided")[0] != "node-stopped"
