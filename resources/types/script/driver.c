@@ -39,9 +39,9 @@ static bool run(struct driver *d, const char *verb, const char *timeout, struct 
         .environment = environment(d),
         .user = user[0] != '\0' ? user : NULL,
         .limit_ms = type_get_dword(d->type, d->newest, timeout),
+        .progress = arena_printf(&d->call, "the script's %s", verb),
     };
 
-    driver_progress(script.limit_ms, "the script's %s", verb);
     program_run(&script, ret);
     return ret->status == 0;
 }
