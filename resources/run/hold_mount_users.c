@@ -3,10 +3,12 @@
 #include <dirent.h>
 #include <fcntl.h>
 #include <limits.h>
+#include <linux/sockios.h>
 #include <sched.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/ioctl.h>
 #include <sys/pidfd.h>
 #include <sys/stat.h>
 #include <sys/sysmacros.h>
@@ -15,11 +17,27 @@
 #include "resources/run/realtime.h"
 #include "resources/run/tree.h"
 
+#ifndef SIOCUNIXFILE /* <linux/un.h> has it, but clashes with <sys/un.h>. */
+#define SIOCUNIXFILE SIOCPROTOPRIVATE
+#endif
+
+/* Paths in /proc only name suspects: the same path may lead elsewhere in another namespace, or to a
+ * file that the mount hides. Invariant: the id of a file's mount decides, wherever the kernel tells
+ * it. Otherwise a sandbox with a bind mount of /usr would make a user of every process. */
 struct search {
     const struct mount_table *mounts;
     dev_t device;
     struct bytes sockets; /* The inodes, each a uint64_t, of sockets that are bound there. */
+    pid_t pid;            /* The process that is being looked at. */
 };
+
+static bool covers(const struct search *s, int mount_id)
+{
+    for (size_t i = 0; i < s->mounts->count; i++)
+        if (s->mounts->entries[i].id == mount_id)
+            return true;
+    return false;
+}
 
 static FILE *open_text(int at, const char *path)
 {
@@ -68,6 +86,23 @@ static bool is_bound_there(const struct search *s, uint64_t inode)
     return false;
 }
 
+/* Return whether the socket with the descriptor `number` is known to be bound on another mount. */
+static bool is_bound_elsewhere(const struct search *s, const char *number)
+{
+    int process = pidfd_open(s->pid, 0);
+    int copy = process < 0 ? -1 : pidfd_getfd(process, (int)strtol(number, NULL, 10), 0);
+    int file = copy < 0 ? -1 : ioctl(copy, SIOCUNIXFILE);
+    const int opened[] = {process, copy, file};
+    char link[32];
+
+    snprintf(link, sizeof link, "/proc/self/fd/%d", file);
+    int id = mount_id_at(AT_FDCWD, link);
+    for (size_t i = 0; i < sizeof opened / sizeof opened[0]; i++)
+        if (opened[i] >= 0)
+            close(opened[i]);
+    return id >= 0 && !covers(s, id);
+}
+
 /* --------------------------------------------------------------- one process */
 
 /* Return whether a link of /proc, such as "cwd", leads to one of the mounts. */
@@ -79,12 +114,9 @@ static bool leads_there(const struct search *s, int at, const char *link)
     if (known && s->device != 0 && makedev(x.stx_dev_major, x.stx_dev_minor) == s->device)
         return true;
     if (known && S_ISSOCK(x.stx_mode) && is_bound_there(s, x.stx_ino))
-        return true;
+        return !is_bound_elsewhere(s, link);
     int id = known && (x.stx_mask & STATX_MNT_ID) != 0 ? (int)x.stx_mnt_id : mount_id_at(at, link);
-    for (size_t i = 0; i < s->mounts->count; i++)
-        if (s->mounts->entries[i].id == id)
-            return true;
-    return false;
+    return covers(s, id);
 }
 
 static bool has_open(const struct search *s, int process)
@@ -105,19 +137,34 @@ static bool has_open(const struct search *s, int process)
     return found;
 }
 
-static bool is_mapping_there(const struct search *s, const char *line)
+static bool is_mapping_there(const struct search *s, int process, const char *line)
 {
     const char *path = strchr(line, '/');
     unsigned major_number, minor_number;
+    unsigned long from, to;
+    char link[HOLD_PATH_BYTES];
 
-    if (path == NULL || sscanf(line, "%*s %*s %*s %x:%x", &major_number, &minor_number) != 2)
+    if (path == NULL ||
+        sscanf(line, "%lx-%lx %*s %*s %x:%x", &from, &to, &major_number, &minor_number) != 4)
         return false;
     dev_t device = makedev(major_number, minor_number);
-    for (size_t i = 0; i < s->mounts->count; i++)
-        if (s->mounts->entries[i].device == device &&
-            path_is_within(path, s->mounts->entries[i].point))
+    if (s->device != 0 && device == s->device)
+        return true;
+    for (size_t i = 0; i < s->mounts->count; i++) {
+        const struct mount_entry *m = &s->mounts->entries[i];
+
+        if (m->device != device || !path_is_within(path, m->point))
+            continue;
+        snprintf(link, sizeof link, "map_files/%lx-%lx", from, to);
+        int id = mount_id_at(process, link);
+        if (id >= 0)
+            return covers(s, id);
+        /* In a user namespace that link is closed: ask what the process has at the mount point. */
+        snprintf(link, sizeof link, "root%s", m->point);
+        if (mount_id_at(process, link) == m->id)
             return true;
-    return s->device != 0 && device == s->device;
+    }
+    return false;
 }
 
 static bool has_mapped(const struct search *s, int process)
@@ -129,7 +176,7 @@ static bool has_mapped(const struct search *s, int process)
     if (file == NULL)
         return false;
     while (!found && fgets(line, sizeof line, file) != NULL)
-        found = is_mapping_there(s, line);
+        found = is_mapping_there(s, process, line);
     fclose(file);
     return found;
 }
@@ -194,6 +241,7 @@ struct mount_users mount_users_signal(const struct mount_table *mounts, dev_t de
 
         if (process < 0)
             continue;
+        s.pid = pid;
         bool uses = is_user(&s, process);
         if (uses && is_spared(pid)) {
             users.spared = pid;

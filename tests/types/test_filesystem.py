@@ -120,6 +120,10 @@ def test_its_budget_follows_from_what_it_is(node, device, more, budget):
 def test_an_offline_ends_all_users_and_only_them(node, disk, mount):
     mount.sh('mkdir -p "$D"')
     mount.spawn('cd "$D"; exec nap')  # In the folder that the mount covers.
+    bind = ("exec python3 -c \"import os, socket; s = socket.socket(socket.AF_UNIX); "
+            "s.bind('$D/socket'); s.set_inheritable(True); "
+            "os.execvp('sh', ['sh', '-c', 'exec nap'])\"")
+    mount.spawn(bind)
     bystanders = mount.naps()
     mount.do("online", "Online")
     mount.sh('echo data >"$D/file"; cp /usr/lib/*/libm.so.6 "$D/m.so"; mkdir "$D/sub"')
@@ -128,9 +132,7 @@ def test_an_offline_ends_all_users_and_only_them(node, disk, mount):
     mount.spawn('trap "" TERM; exec nap 3<"$D/file"')
     mount.spawn('cd "$D/sub"; exec nap')
     mount.spawn('LD_PRELOAD=/tmp/m.so; ln -sf "$D/m.so" /tmp; export LD_PRELOAD; exec nap')
-    mount.spawn("exec python3 -c \"import os, socket; s = socket.socket(socket.AF_UNIX); "
-                "s.bind('$D/socket'); s.set_inheritable(True); os.execvp('sh', "
-                "['sh', '-c', 'exec nap'])\"")
+    mount.spawn(bind)
     mount.do("offline", "Offline")
     assert mount.naps() == bystanders and not disk.is_claimed_by(node.machine)
     mount.do("online", "Online")
@@ -154,6 +156,19 @@ def test_the_machines_mounts_survive_a_chroot_in_it(node, mount):
     mount.sh('mkdir "$D/dev"; mount --rbind /dev "$D/dev"')
     mount.do("offline", "Offline")
     node.sh("findmnt /dev/pts")
+
+
+def test_a_sandbox_in_it_does_not_make_users_of_all_that_share_its_libraries(node, mount):
+    """As a unit with RootDirectory= and BindReadOnlyPaths= has it."""
+    mount.sh("mkdir -p /opt/lib; mount -t tmpfs l /opt/lib; cp /usr/lib/*/libm.so.6 /opt/lib/m.so")
+    mount.spawn("export LD_PRELOAD=/opt/lib/m.so; exec nap")
+    bystanders = mount.naps()
+    mount.do("online", "Online")
+    mount.sh('cd "$D"; mkdir -p usr opt/lib; cp -P /bin /lib /lib64 . || :')
+    mount.spawn("""cd "$D"; exec unshare --mount sh -c 'mount --rbind /usr usr
+                   mount --bind /opt/lib opt/lib; exec chroot . nap'""")
+    mount.do("offline", "Offline")
+    assert mount.naps() == bystanders
 
 
 def test_a_lazy_unmount_is_noticed_and_completed(node, disk, mount):
