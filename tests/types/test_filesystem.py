@@ -289,6 +289,21 @@ def test_what_is_mounted_is_taken_over_or_refused(node, disk, mount):
     assert mount.sh('cat "$D/file"') == "1"
 
 
+def test_no_other_node_is_to_try_a_device_that_is_mounted_here(node, disk, mount):
+    def cause(refused):
+        refused.do("online", "Failed")
+        return node.ask("resource", "show", refused.name)["cause"]
+
+    mount.sh(f'mkdir -p "$D/old"; mount {disk.path} "$D/old"')
+    causes = [cause(mount)]
+    mount.sh(f'umount "$D/old"; mount {disk.path} /mnt; mount -t tmpfs other "$D"')
+    causes += [cause(mount)]
+    mount.sh('umount /mnt "$D"')
+    mount.do("online", "Online")
+    causes += [cause(Mount(node, disk.path, directory=d)) for d in (None, "/etc/hostname/data")]
+    assert causes == ["cannot-online-anywhere"] * 4
+
+
 @pytest.mark.parametrize("device, directory, text", [
     ("none", "/", "needs what is in"), ("none", "/var/lib/../lib", "needs what is in"),
     ("none", "srv", "no absolute path"), ("LABEL=nowhere", None, "this node has no"),

@@ -44,8 +44,10 @@ static enum driver_outcome claim(struct driver *d, const char *name, const char 
     if (errno != EWOULDBLOCK)
         return driver_fail(error_from_errno(errno), "cannot claim its %s: %s", property,
                            strerror(errno));
-    return driver_fail(ERROR_BUSY, "another resource has %s on this node: give each its own %s",
-                       driver_text(d, property), property);
+    /* The other resource may not have mounted it yet. */
+    return driver_say(DRIVER_NOWHERE, ERROR_BUSY,
+                      "another resource has %s on this node: give each its own %s",
+                      driver_text(d, property), property);
 }
 
 static enum driver_outcome claim_both(struct driver *d, const char *point, uint64_t device)
@@ -288,7 +290,20 @@ static void wait_for_former(struct driver *d)
         holds_drop(d->holds, HOLD_MOUNT);
 }
 
-static enum driver_outcome filesystem_online(struct driver *d)
+/* Return whether the resource's device is in a use that its guardian will not end. */
+static bool is_used_unheld(struct driver *d)
+{
+    struct hold other;
+    const char *node;
+    struct mount_table mounts;
+
+    return !holds_find(d->holds, HOLD_MOUNT, NULL) &&
+           mount_table_read(AT_FDCWD, "/proc/self/mountinfo", &d->call, &mounts) &&
+           (node = source_node(d, &mounts)) != NULL && hold_mount_init(&other, "", node, 0) &&
+           hold_mount_is_claimed(&other);
+}
+
+static enum driver_outcome start(struct driver *d)
 {
     struct source s = {.loop = -1};
     const struct mount_entry *found = NULL;
@@ -321,6 +336,14 @@ static enum driver_outcome filesystem_online(struct driver *d)
         return outcome;
     return driver_say(DRIVER_DONE, 0, "%s%s at %s", found != NULL ? "taken over: " : "", s.name,
                       point);
+}
+
+/* Whatever the refusal: no other node may try a device that is mounted here. */
+static enum driver_outcome filesystem_online(struct driver *d)
+{
+    enum driver_outcome outcome = start(d);
+
+    return outcome != DRIVER_DONE && is_used_unheld(d) ? DRIVER_NOWHERE : outcome;
 }
 
 int main(int argc, char **argv)

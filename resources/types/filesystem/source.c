@@ -161,6 +161,19 @@ enum driver_outcome source_find(struct driver *d, const struct mount_table *moun
     return DRIVER_DONE;
 }
 
+const char *source_node(struct driver *d, const struct mount_table *mounts)
+{
+    const char *device = driver_text(d, "Device");
+    const char *path = device[0] == '/' || device_is_tag(device) ? resolve(device, &d->call) : NULL;
+    struct stat s;
+
+    if (path == NULL || stat(path, &s) != 0)
+        return NULL;
+    if (S_ISREG(s.st_mode))
+        return find_loop(path, mounts, &d->call);
+    return S_ISBLK(s.st_mode) ? path : NULL;
+}
+
 static size_t len_without_slashes(const char *name)
 {
     size_t len = strlen(name);

@@ -19,6 +19,8 @@ struct source {
 /* Fill in `ret`; `mounts` are those of the machine. Returns DRIVER_DONE, or says why not. */
 enum driver_outcome source_find(struct driver *d, const struct mount_table *mounts,
                                 struct source *ret);
+/* Get the block device that Device stands for now, attaching nothing; NULL if there is none. */
+const char *source_node(struct driver *d, const struct mount_table *mounts);
 /* Return whether `m` is a mount of the source. */
 bool source_is_mounted_as(const struct source *s, const struct mount_entry *m);
 /* Drop what the kernel has cached of the block device, since other nodes have written to it, and
