@@ -92,6 +92,18 @@ def test_only_the_cluster_starts_it_and_its_stop_leaves_nothing(node):
     assert "reload" not in u.sh("holdfast resource logs NAME")
 
 
+@pytest.mark.parametrize("between", [False, True])
+def test_a_unit_that_the_boot_starts_without_being_enabled_is_left_alone(node, between):
+    """As with the machine's own services, init scripts, and other units that a generator makes."""
+    u = Unit(node)
+    wanted = "NAME.target" if between else "NAME.service"
+    u.sh(f"""cd /usr/lib/systemd/system; printf '[Unit]\\nWants=NAME.service\\n' >NAME.target
+             wants=$(systemctl get-default).wants; mkdir -p $wants; mv /etc/systemd/system/NAME.* .
+             ln -s ../{wanted} $wants; systemctl daemon-reload; systemctl start NAME""")
+    assert u.node.ask("resource", "online", u.name, "--wait") is None
+    assert "after a boot" in u.wait("Failed") and u.pids()
+
+
 def test_a_failure_is_told_at_once_with_its_status(node):
     u = Unit(node, "ExecStart=/bin/sh -c 'read x </tmp/NAME.go; exit 3'\nRestart=always\n",
              "LooksAlivePollInterval=1h", "IsAlivePollInterval=1h")

@@ -29,26 +29,54 @@ static const char *fault_of_kind(struct driver *d, const struct service *s)
     return NULL;
 }
 
-/* Find an enabled unit that starts this one at boot, or by socket, timer or path. Returns as
- * manager_call(); *ret is NULL if there is none. */
-static int find_starter(struct driver *d, struct manager *m, const struct service *s,
-                        const char **ret)
+struct starter {
+    const char *unit; /* NULL: nothing starts the service at boot. */
+    bool is_enabled;  /* Otherwise it is the target that the machine boots into. */
+};
+
+/* Append the units that start `s` to `names`, unless they are there already. */
+static void add_starters(struct bytes *names, const struct service *s)
 {
-    const char **const lists[] = {s->triggered_by, s->wanted_by, s->required_by};
+    const char **const lists[] = {s->triggered_by, s->wanted_by, s->required_by, s->bound_by,
+                                  s->upheld_by};
 
-    *ret = strcmp(s->unit_file_state, "enabled") == 0 ? s->id : NULL;
     for (size_t i = 0; i < sizeof lists / sizeof lists[0]; i++) {
-        for (const char **name = lists[i]; *name != NULL && *ret == NULL; name++) {
-            struct service other;
-            int rc = service_read(m, *name, &d->call, &other);
+        for (const char **name = lists[i]; *name != NULL; name++) {
+            const char **known = (void *)names->data;
+            size_t at = 0, count = names->len / sizeof *known;
 
-            if (rc < 0)
-                return rc;
-            if (strcmp(other.unit_file_state, "enabled") == 0)
-                *ret = other.id;
+            while (at < count && strcmp(known[at], *name) != 0)
+                at++;
+            if (at == count)
+                bytes_append(names, name, sizeof *name);
         }
     }
-    return 0;
+}
+
+/* Find the nearest unit that starts `s` at boot, or by socket, timer or path, also through others.
+ * Being disabled proves nothing: packages and generators link units into targets, too. Returns as
+ * manager_call(). */
+static int find_starter(struct driver *d, struct manager *m, const struct service *s,
+                        struct starter *ret)
+{
+    struct bytes names = BYTES_INIT;
+    struct service boot, unit = *s;
+    int rc = service_read(m, "default.target", &d->call, &boot);
+
+    *ret = (struct starter){0};
+    for (size_t at = 0; rc >= 0; at++) {
+        ret->is_enabled = strcmp(unit.unit_file_state, "enabled") == 0;
+        if (ret->is_enabled || strcmp(unit.id, boot.id) == 0) {
+            ret->unit = unit.id;
+            break;
+        }
+        add_starters(&names, &unit);
+        if (at == names.len / sizeof(const char *))
+            break;
+        rc = service_read(m, ((const char **)(void *)names.data)[at], &d->call, &unit);
+    }
+    bytes_release(&names);
+    return rc;
 }
 
 enum driver_outcome refusal_check(struct driver *d, struct manager *m, const struct service *s)
@@ -56,7 +84,8 @@ enum driver_outcome refusal_check(struct driver *d, struct manager *m, const str
     const uint32_t code = ERROR_CLUSTER_RESOURCE_CONFIGURATION_ERROR;
     /* A refused unit that runs is left alone, so no other node may start it. */
     enum driver_outcome here = service_is_down(s) ? DRIVER_NOT_HERE : DRIVER_NOWHERE;
-    const char *fault, *starter;
+    struct starter starter;
+    const char *fault;
 
     if (strcmp(s->load_state, "not-found") == 0)
         return driver_say(here, ERROR_FILE_NOT_FOUND,
@@ -72,10 +101,16 @@ enum driver_outcome refusal_check(struct driver *d, struct manager *m, const str
     if (find_starter(d, m, s, &starter) < 0)
         return driver_fail(ERROR_SERVICE_REQUEST_TIMEOUT, "cannot check what else starts %s: %s",
                            s->id, m->error);
-    if (starter != NULL)
+    if (starter.unit != NULL && starter.is_enabled)
         return driver_say(here, code,
                           "after a boot %s would run beside the cluster's copy, because %s is "
                           "enabled: run `systemctl disable --now %s` on every node",
-                          s->id, starter, starter);
+                          s->id, starter.unit, starter.unit);
+    if (starter.unit != NULL)
+        return driver_say(here, code,
+                          "after a boot %s would run beside the cluster's copy, because %s pulls "
+                          "it in: see `systemctl list-dependencies --reverse --all %s`, and remove "
+                          "that link on every node",
+                          s->id, starter.unit, s->id);
     return DRIVER_DONE;
 }

@@ -29,6 +29,8 @@ static const struct field {
     {"TriggeredBy", "as", AT(triggered_by)},
     {"WantedBy", "as", AT(wanted_by)},
     {"RequiredBy", "as", AT(required_by)},
+    {"BoundBy", "as", AT(bound_by)},
+    {"UpheldBy", "as", AT(upheld_by)},
     {"Job", "(uo)", AT(job)},
     {"MainPID", "u", AT(main_pid)},
     {"ExecMainCode", "i", AT(main_code)},

@@ -10,7 +10,8 @@ struct service {
     const char *id; /* The unit's real name, also if it was asked for by an alias. */
     const char *load_state, *active_state, *sub_state, *unit_file_state, *result;
     const char *type, *slice, *control_group, *standard_input, *pam_name;
-    const char **drop_in_paths, **consists_of, **triggered_by, **wanted_by, **required_by;
+    const char **drop_in_paths, **consists_of;
+    const char **triggered_by, **wanted_by, **required_by, **bound_by, **upheld_by;
     uint32_t job; /* 0: none. */
     uint32_t main_pid;
     int32_t main_code, main_status; /* As si_code and si_status of waitid(2). */
