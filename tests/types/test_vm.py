@@ -249,6 +249,16 @@ def test_a_running_guest_is_taken_over_and_needs_no_libvirtd_to_live_or_to_end(v
         assert vm.places() == []
 
 
+def test_a_second_resource_leaves_the_guest_to_the_first(vm, new_vm):
+    vm.online()
+    twin = new_vm(*vm.properties)
+    assert "another resource" in twin.refuses("online")
+    assert vm.n1.ask("resource", "show", twin.name)["cause"] == "cannot-online-anywhere"
+    twin.must("offline")
+    vm.wait_until_it_counts()
+    assert vm.boots() == 1
+
+
 def test_a_paused_copy_without_the_ticket_is_not_resumed(vm):
     vm.virsh(f"create {vm.xml}")
     vm.wait_until_it_counts()

@@ -7,6 +7,7 @@
 #include <stdlib.h>
 
 #include "base/error.h"
+#include "resources/driver/claim.h"
 #include "resources/types/vm/watch.h"
 
 #define TICKET_NAMESPACE "urn:holdfast:migration"
@@ -55,8 +56,17 @@ void guest_init(struct guest *g, struct driver *d)
     if (g->uri == NULL)
         return;
     driver_watch(watch_start(g->uri));
-    if (holds_find(d->holds, HOLD_PROCESS, &hold) && qemu_open(&hold, &g->qemu))
+    if (holds_find(d->holds, HOLD_PROCESS, &hold) && qemu_open(&hold, &g->qemu)) {
         watch(g);
+        guest_claim(g);
+    }
+}
+
+bool guest_claim(struct guest *g)
+{
+    g->is_claimed =
+        g->is_claimed || claim_take(arena_printf(&g->driver->call, "guest %s", g->name));
+    return g->is_claimed;
 }
 
 void guest_end_call(struct guest *g)

@@ -20,6 +20,7 @@ struct guest {
     struct qemu qemu; /* Open only if it is held. */
     /* An earlier call of this process has ended. So the present one repeats no former driver's. */
     bool has_answered;
+    bool is_claimed;
     /* Owned, and given back at the end of each call; NULL: none. */
     virConnectPtr connection;
     virDomainPtr domain;
@@ -29,6 +30,9 @@ struct guest {
  * holds, if it still runs. Once in a process. */
 void guest_init(struct guest *g, struct driver *d);
 void guest_end_call(struct guest *g);
+/* Keep other resources of this node from the guest, whose name is known. Returns as claim_take().
+ */
+bool guest_claim(struct guest *g);
 
 /* Get a URI with {node} and {host} replaced. */
 const char *guest_expand(const char *pattern, const char *node, const char *host, struct arena *a);

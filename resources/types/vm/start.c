@@ -38,6 +38,15 @@ static enum driver_outcome fail_to_see(const struct guest *g)
                       g->name);
 }
 
+static enum driver_outcome fail_to_claim(const struct guest *g)
+{
+    if (errno != EWOULDBLOCK)
+        return driver_fail(error_from_errno(errno), "cannot claim the guest: %s", strerror(errno));
+    return driver_say(DRIVER_NOWHERE, ERROR_ALREADY_EXISTS,
+                      "another resource runs guest %s on this node: give each its own Domain",
+                      g->name);
+}
+
 /* ----------------------------------------------------------------- StatePath */
 
 static enum driver_outcome read_states(struct start *s)
@@ -247,6 +256,8 @@ enum driver_outcome guest_start(struct guest *g)
     if (g->qemu.fd < 0)
         holds_drop(d->holds, HOLD_PROCESS); /* A former driver's guest has ended. */
     outcome = guest_identify(g);
+    if (outcome == DRIVER_DONE && !guest_claim(g))
+        outcome = fail_to_claim(g);
     if (outcome == DRIVER_DONE)
         outcome = start(&s);
     if (outcome == DRIVER_DONE || g->name == NULL || !holds_are_empty(d->holds) ||
