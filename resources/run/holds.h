@@ -59,6 +59,7 @@ struct hold {
         } mount;
         struct {
             uint32_t limit_ms; /* The longest time that one run of clean_up() may take. */
+            uint32_t note;     /* For the driver's own use. */
         } undo;
         uint8_t reserved[56];
     };

@@ -143,6 +143,28 @@ def test_it_is_not_failed_before_its_terminate_has_worked(node, service):
     assert [e["cause"] for e in events if e["name"] == service.name].count("end-held-up") == 1
 
 
+@pytest.mark.parametrize("mistake", ["fi", "nonesuch"])
+def test_a_script_that_was_broken_meanwhile_does_not_say_that_all_is_gone(node, service, mistake):
+    service.online()
+    for verb in ("terminate", "is-alive"):
+        service.file(verb).write_text(f"{mistake} || exit")
+    node.holdfast("resource", "fail", service.name)
+    wait_for(lambda: service.calls().count("terminate") >= 2 or
+             node.ask("resource", "show", service.name)["state"] == "Failed", "it is tried again")
+    assert node.ask("resource", "show", service.name)["state"] != "Failed"
+    for verb in ("terminate", "is-alive"):
+        service.file(verb).unlink()
+    service.wait("Failed")
+    assert not service.file("up").exists()
+
+
+def test_a_script_that_never_worked_holds_nothing_up(node, service):
+    for verb in ("online", "terminate", "is-alive"):
+        service.file(verb).write_text("nonesuch || exit")
+    node.holdfast("resource", "online", service.name)
+    service.wait("Failed")
+
+
 @pytest.mark.parametrize("victims", ["^hf-guardian: NAME$", "holdfast-monitor",
                                      "holdfast-monitor|hf-guardian|drivers/script"])
 def test_what_it_has_left_is_undone_whoever_is_killed(node, service, victims):

@@ -56,6 +56,19 @@ static enum driver_outcome say(struct driver *d, enum driver_outcome outcome, co
                       line[0] != '\0' ? ": " : "", line);
 }
 
+/* Return whether is-alive has said that nothing runs. A script that was broken by an edit fails,
+ * too, with a status that shells keep for their own errors. Such a status counts only if is-alive
+ * gave it before the start: a script that never worked must not keep its group for ever. */
+static bool says_gone(const struct driver *d, const struct program_result *r)
+{
+    enum { SYNTAX_ERROR = 2, NOT_EXECUTABLE = 126, NOT_FOUND = 127 };
+    struct hold undo = {0};
+
+    if (r->status != SYNTAX_ERROR && r->status != NOT_EXECUTABLE && r->status != NOT_FOUND)
+        return r->status > 0;
+    return holds_find(d->holds, HOLD_UNDO, &undo) && undo.undo.note == (uint32_t)r->status;
+}
+
 static enum driver_outcome script_online(struct driver *d)
 {
     struct hold undo = {.kind = HOLD_UNDO};
@@ -72,7 +85,8 @@ static enum driver_outcome script_online(struct driver *d)
     uint64_t limit_ms =
         (uint64_t)driver_number(d, "StopTimeout") + driver_number(d, "CheckTimeout");
     undo.undo.limit_ms = limit_ms < UINT32_MAX ? (uint32_t)limit_ms : UINT32_MAX;
-    if (!holds_take(d->holds, &undo))
+    undo.undo.note = (uint32_t)r.status;
+    if (!holds_find(d->holds, HOLD_UNDO, NULL) && !holds_take(d->holds, &undo))
         return driver_fail(error_from_errno(errno), "cannot note its hold: %s", strerror(errno));
     if (runs)
         return driver_say(DRIVER_DONE, 0, "taken over: is-alive succeeded before online was run");
@@ -123,7 +137,7 @@ static void script_clean_up(struct driver *d)
         driver_log("the script's terminate %s", program_describe(&r, &d->call));
     if (run(d, "is-alive", "CheckTimeout", &r))
         driver_log("the script's is-alive still succeeds after terminate");
-    else if (terminated || r.status > 0)
+    else if (terminated || says_gone(d, &r))
         holds_drop(d->holds, HOLD_UNDO);
 }
 
