@@ -177,6 +177,9 @@ uint32_t apply_resource_move(struct cluster *c, const struct command *cmd, struc
     free(party.members);
     if (code != 0)
         return code;
+    /* Storage that has seen the old group's token would take the resource for a former owner. */
+    if (c->level >= MOVED_TOKEN_LEVEL && to->group.token < from->group.token)
+        group_take_token(c, to);
     /* A group with a running resource is no longer held back by a cold start. */
     if (c->level >= HELD_MOVE_LEVEL && group_runs(to))
         group_release_hold(c, to);

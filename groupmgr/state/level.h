@@ -32,6 +32,8 @@
 
 /* Below this level, a running resource can move into a group that a cold start holds back. */
 enum { HELD_MOVE_LEVEL = 3 };
+/* Below this level, a resource that moves into another group may get a lower fencing token. */
+enum { MOVED_TOKEN_LEVEL = 3 };
 /* At this level or higher, an Offline resource has no retry or restart planned. At lower levels, a
  * resource may keep such a timer after its group got another owner. This build ignores the timer
  * when it fires, but builds that do not know this level abort. */

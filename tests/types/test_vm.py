@@ -259,6 +259,16 @@ def test_a_second_resource_leaves_the_guest_to_the_first(vm, new_vm):
     assert vm.boots() == 1
 
 
+def test_its_state_is_resumed_after_a_move_into_an_older_group(new_vm):
+    older, vm = new_vm(), new_vm()
+    vm.online()
+    vm.n1.holdfast("resource", "move", vm.name, "--to", older.group)
+    vm.n1.holdfast("resource", "offline", vm.name, "--wait")
+    vm.n1.holdfast("resource", "online", vm.name, "--wait")
+    vm.wait_until_it_counts()
+    assert vm.boots() == 1
+
+
 def test_a_paused_copy_without_the_ticket_is_not_resumed(vm):
     vm.virsh(f"create {vm.xml}")
     vm.wait_until_it_counts()
