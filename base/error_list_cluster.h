@@ -116,7 +116,8 @@ ERROR_ENTRY(5077, ERROR_CLUSTER_SYSTEM_CONFIG_CHANGED, "the configuration of the
 ERROR_ENTRY(5078, ERROR_CLUSTER_RESOURCE_TYPE_NOT_FOUND, "no such resource type",
             "list the types with `holdfast type list`")
 ERROR_ENTRY(5079, ERROR_CLUSTER_RESTYPE_NOT_SUPPORTED,
-            "the node does not support this resource type", "")
+            "the node does not support this resource type",
+            "install it there; `holdfast type list` says which nodes lack which types")
 ERROR_ENTRY(5080, ERROR_CLUSTER_RESNAME_NOT_FOUND, "the handler does not know this resource type",
             "")
 ERROR_ENTRY(5081, ERROR_CLUSTER_NO_RPC_PACKAGES_REGISTERED, "no security package is registered", "")

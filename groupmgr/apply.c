@@ -121,6 +121,7 @@ static command_handler *const handlers[COMMAND_KIND_END] = {
     [COMMAND_NODE_LIFE] = apply_node_life,
     [COMMAND_GROUP_RENAME] = apply_group_rename,
     [COMMAND_RESOURCE_RENAME] = apply_resource_rename,
+    [COMMAND_NODE_TYPES] = apply_node_types,
 };
 
 /* Settle groups in the order in which they were touched. Settling touches the group itself again

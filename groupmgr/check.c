@@ -15,8 +15,10 @@
 #include "groupmgr/state/dependency.h"
 #include "groupmgr/state/fence_device.h"
 #include "groupmgr/state/level.h"
+#include "groupmgr/state/node_types.h"
 #include "groupmgr/state/predicates.h"
 #include "groupmgr/state/transition.h"
+#include "groupmgr/state/type_descriptions.h"
 #include "groupmgr/state/waiting.h"
 
 static const char *set_fault(const struct group_list *set)
@@ -424,6 +426,10 @@ const char *cluster_fault(const struct cluster *c)
         fault = sessions_fault(c);
     if (fault == NULL)
         fault = events_fault(c);
+    if (fault == NULL)
+        fault = node_types_fault(c);
+    if (fault == NULL)
+        fault = descriptions_fault(c);
     if (fault != NULL)
         return fault;
     MUST(c->epoch > 0);

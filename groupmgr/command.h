@@ -113,7 +113,7 @@ struct renewal {
 
 enum { LIFE_FACTS_LEVEL = 3 };     /* Older builds cannot read struct life_facts. */
 enum { RENAME_LEVEL = 3 };         /* First level with GROUP_RENAME and RESOURCE_RENAME. */
-enum { TYPES_LEVEL = 3 };          /* First level with types that have a driver. */
+enum { TYPES_LEVEL = 3 };          /* First level with NODE_TYPES, and with drivers. */
 enum { CLUSTER_RENAME_LEVEL = 3 }; /* First level at which CLUSTER_INIT renames a cluster. */
 enum { EPOCH_TOKENS_LEVEL = 3 };   /* First level with the epoch in tokens: group_take_token(). */
 
@@ -135,6 +135,10 @@ struct report_list {
     unsigned count;
 };
 struct instructions { /* A 16-bit property list, already checked. */
+    const uint8_t *data;
+    size_t len;
+};
+struct blob {
     const uint8_t *data;
     size_t len;
 };
@@ -172,6 +176,9 @@ struct command {
             bool has_owners;                 /* *_SET: replace the owners. */
             const char *group;               /* RESOURCE_CREATE. */
             const char *type;                /* RESOURCE_CREATE. */
+            /* RESOURCE_CREATE, RESOURCE_SET, since TYPES_LEVEL: a description of the resource's
+             * type, for the state to keep. */
+            struct blob described;
         } settings;
         struct { /* GROUP_ONLINE, _OFFLINE, _MOVE, _CANCEL, RESOURCE_ONLINE, _OFFLINE, _RESTART. */
             const char *target; /* Node; NULL: placement chooses, or the owner stays. */
@@ -244,6 +251,12 @@ struct command {
             uint32_t silent_ms;     /* How long the node was silent before. */
             const char *client_address;
         } node_life;
+        struct { /* NODE_TYPES. */
+            uint32_t node;
+            uint64_t incarnation;
+            struct name_list names; /* Ascending by strcmp(). None: see `same_as`. */
+            uint64_t same_as;       /* Digest of the types that some node has already. */
+        } node_types;
         struct { /* NODE_DOWN. */
             uint32_t node;
             uint64_t incarnation;

@@ -164,6 +164,19 @@ const struct fence_device *cluster_next_fence_device(const struct cluster *c,
 /* Return whether the groups of `n`, which is down, wait until it is known to be off. */
 bool node_awaits_fencing(const struct cluster *c, const struct node *n);
 
+/* Return whether `n` has the resource type, or the type of `r`. A node that has not said which
+ * types it has counts as having all. Names of types compare with case. */
+bool node_has_type(const struct node *n, const char *type);
+bool node_has_type_of(const struct node *n, const struct resource *r);
+/* Get the different sets of types that nodes have; returns their number. */
+unsigned cluster_type_sets(const struct cluster *c, const struct type_set *ret[NODES_MAX]);
+/* Get the digest that a set with these names has; never 0. */
+uint64_t type_names_digest(const struct name_list *names);
+/* Get the description that a command has brought for a type in use; NULL if there is none. */
+const uint8_t *cluster_type_description(const struct cluster *c, const char *type, size_t *ret_len);
+/* Walk the types that have such a description. Start with NULL; NULL is the end. */
+const char *cluster_next_described_type(const struct cluster *c, const char *after);
+
 /* Clocks of two machines differ in rate by less than this. */
 enum { CLOCK_DRIFT_PER_MILLE = 10 };
 /* Get how long a node whose leases last `lease_ms` must be silent before it can be declared down:

@@ -18,6 +18,9 @@ enum {
     CLASSES_MAX = 32,             /* AffinityClassNames of a group; AntiAffinityClassNames. */
     QUANTITIES_MAX = 32,          /* Needs of a group, Capacities of a node. */
     PROPERTIES_PER_RESOURCE_MAX = 128,
+    NODE_TYPES_MAX = 4096,
+    TYPE_DESCRIPTIONS_MAX = 256,
+    TYPE_DESCRIPTION_BYTES_MAX = 256 << 10,
     PROPERTY_BYTES_MAX = 32768, /* One value. */
     FENCE_DEVICES_MAX = 256,
     FENCE_LEVELS_MAX = 9,           /* Levels of one node. */
@@ -207,6 +210,7 @@ enum cause {
     CAUSE_ENDED_ITSELF,   /* A resource has stopped by itself, in good order. */
     CAUSE_PROVIDER_ENDED, /* A resource that it depends on has stopped by itself. */
     CAUSE_END_HELD_UP,    /* A resource is being ended, and that waits for something. */
+    CAUSE_TYPES_CHANGED,  /* The node has gained or lost resource types. */
     CAUSE_COUNT
 };
 /* True if `cause` says why a node lost its lease. */
@@ -279,6 +283,7 @@ enum command_kind {
     COMMAND_NODE_LIFE,    /* Facts about an incarnation, told after it began: see former_life.h. */
     COMMAND_GROUP_RENAME, /* Needs RENAME_LEVEL. */
     COMMAND_RESOURCE_RENAME,
+    COMMAND_NODE_TYPES, /* The resource types that a node has. Needs TYPES_LEVEL. */
     COMMAND_KIND_END
 };
 const char *command_kind_name(enum command_kind k); /* "group-offline" */
@@ -321,6 +326,8 @@ enum placement_rule {
     /* Possible, but another was better. Compared after PLACEMENT_NOT_TARGET and before all other
      * points. */
     PLACEMENT_FAILED_THERE, /* The group failed there lately, or later than on the chosen node. */
+    /* Excluded. */
+    PLACEMENT_TYPE_MISSING, /* The node lacks the type of a resource (value: its position). */
     PLACEMENT_RULE_COUNT
 };
 const char *placement_rule_name(enum placement_rule r); /* "anti-affinity" */

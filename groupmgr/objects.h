@@ -125,6 +125,13 @@ struct life_facts {
     uint64_t folder;  /* The data folder itself: a copy has another digest. */
 };
 
+/* The resource types of a node. Nodes with equal types share one set. */
+struct type_set {
+    uint64_t digest;          /* type_names_digest() of the names. */
+    const char *const *names; /* Ascending by strcmp(). */
+    unsigned count;
+};
+
 struct node {
     uint32_t id; /* The raft id, > 0. */
     char *name;
@@ -157,6 +164,7 @@ struct node {
     /* A string for each fence level, such as "1=ipmi-a,pdu:7": device pdu switches its outlet 7. */
     struct strings fence_levels;
     struct lapse lapse;
+    const struct type_set *types; /* As the node last said; NULL: it has said nothing. */
     /* Common properties. */
     char *description;
     char *site, *rack;         /* Fault domains; "": none. */

@@ -6,11 +6,13 @@
 #include "groupmgr/state/common_property.h"
 #include "groupmgr/state/departed.h"
 #include "groupmgr/state/fields.h"
+#include "groupmgr/state/node_types.h"
 #include "groupmgr/state/record.h"
 #include "groupmgr/state/restore_group.h"
 #include "groupmgr/state/restore_node.h"
 #include "groupmgr/state/session.h"
 #include "groupmgr/state/snapshot.h"
+#include "groupmgr/state/type_descriptions.h"
 
 /* ---------------------------------------------------- sessions and events */
 
@@ -136,6 +138,7 @@ static bool cluster_read_all(struct cluster *c, const struct value *v)
         !items_read(c, &r, "fence_devices", fence_device_read) ||
         !items_read(c, &r, "nodes", node_read) || !items_read(c, &r, "groups", group_read) ||
         !items_read(c, &r, "resources", resource_read) ||
+        !type_sets_read(c, &r, value_get_array(v, "nodes")) || !descriptions_read(c, &r) ||
         !items_read(c, &r, "sessions", session_read) || !items_read(c, &r, "events", event_read))
         return false;
     accounts_make(c);

@@ -114,6 +114,11 @@ static inline void draft_take_node(const struct draft *d, struct command *cmd)
         cmd->node_life.incarnation = d->incarnation;
         cmd->node_life.silent_ms = d->ms;
         break;
+    case COMMAND_NODE_TYPES:
+        cmd->node_types.node = d->node;
+        cmd->node_types.incarnation = d->incarnation;
+        cmd->node_types.names = d->names;
+        break;
     case COMMAND_NODE_DOWN:
         cmd->node_down.node = d->node;
         cmd->node_down.incarnation = d->incarnation;

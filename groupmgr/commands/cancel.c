@@ -59,8 +59,7 @@ static void keep_online(struct cluster *c, struct group_record *g, enum plan oth
  * the possible owners of `r` after `r` stopped. */
 static bool comes_back(const struct cluster *c, const struct resource_record *r)
 {
-    return resource_is_wanted(r) && (c->level < ABLE_NODES_LEVEL ||
-                                     resource_possible_on(&r->resource, r->resource.group->owner));
+    return resource_is_wanted(r) && (c->level < ABLE_NODES_LEVEL || resource_may_start_here(r));
 }
 
 /* Bring the group back to what is wanted, on its present owner. */

@@ -36,6 +36,8 @@ command_handler apply_node_join, apply_node_removed;
 command_handler apply_node_down, apply_node_ended, apply_node_up, apply_pulse;
 /* node_settings.c */
 command_handler apply_node_set;
+/* node_types.c */
+command_handler apply_node_types;
 /* operate_group.c */
 command_handler apply_group_move, apply_group_offline, apply_group_online;
 /* operate_resource.c */

@@ -207,6 +207,8 @@ uint32_t apply_resource_restart(struct cluster *c, const struct command *cmd, st
     if (r->resource.state != RESOURCE_ONLINE)
         return refuse(reply, ERROR_RESOURCE_NOT_ONLINE, "%s is %s", r->resource.name,
                       resource_state_name(r->resource.state));
+    if (!node_has_type_of(&g->owner->node, &r->resource))
+        return target_lacks_type(g->owner, &r->resource, reply);
     c->visit++;
     mark_lost_dependents(c, r);
     code = lock_check(c, &g->group, cmd, reply);

@@ -91,6 +91,9 @@ static uint32_t party_check(const struct party *p, const struct group_record *to
         if (!resource_possible_on(&p->members[i]->resource, to->group.owner))
             return refuse(reply, ERROR_HOST_NODE_NOT_RESOURCE_OWNER, "%s may not own %s",
                           to->owner->node.name, p->members[i]->resource.name);
+    for (unsigned i = 0; i < p->count; i++)
+        if (!node_has_type_of(&to->owner->node, &p->members[i]->resource))
+            return target_lacks_type(to->owner, &p->members[i]->resource, reply);
     return 0;
 }
 

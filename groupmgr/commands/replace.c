@@ -6,6 +6,7 @@
 #include "groupmgr/rules/quarantine.h"
 #include "groupmgr/state/departed.h"
 #include "groupmgr/state/digest.h"
+#include "groupmgr/state/node_types.h"
 #include "groupmgr/state/predicates.h"
 #include "groupmgr/state/refuse.h"
 #include "groupmgr/state/refused_nodes.h"
@@ -143,6 +144,7 @@ void node_replace(struct cluster *c, struct node_record *n, uint32_t next)
 
     assert(next > c->node_id_max && !node_is_up(n) && !node_is_being_fenced(n));
     refusals_forget(c, n); /* An empty node may host what the old one refused. */
+    node_types_set(c, n, NULL);
     DL_FOREACH(c->groups, g) group_unindex(c, g);
     timer_set(c, &n->quarantine, 0);
     while (c->nodes[at] != n)

@@ -10,6 +10,7 @@
 #include "groupmgr/state/refuse.h"
 #include "groupmgr/state/refused_nodes.h"
 #include "groupmgr/state/transition.h"
+#include "groupmgr/state/type_descriptions.h"
 
 static uint32_t resource_create_check(struct cluster *c, const struct command *cmd,
                                       struct reply *reply)
@@ -39,6 +40,9 @@ uint32_t apply_resource_create(struct cluster *c, const struct command *cmd, str
     r = resource_insert(c, c->index, cmd->name, find_group_by_name(c, cmd->settings.group));
     free(r->resource.type);
     r->resource.type = xstrdup(cmd->settings.type);
+    description_use(c, r->resource.type);
+    description_keep(c, r->resource.type, cmd->settings.described.data,
+                     cmd->settings.described.len);
     r->resource.since_ms = c->now_ms;
     r->resource.why = why_now(c, CAUSE_CREATED);
     resource_properties_set(c, r, &cmd->settings.properties);
@@ -98,6 +102,7 @@ uint32_t apply_resource_delete(struct cluster *c, const struct command *cmd, str
     g = group_record(r->resource.group);
     resource_note(c, r, CAUSE_DELETED);
     group_touch(c, g, CAUSE_DELETED);
+    description_unuse(c, r->resource.type);
     resource_remove(c, r);
     room_need_less(c, g);
     return 0;
@@ -117,6 +122,8 @@ uint32_t apply_resource_set(struct cluster *c, const struct command *cmd, struct
         return code;
     if (cmd->settings.has_owners)
         owners_set(c, r, &cmd->settings.owners);
+    description_keep(c, r->resource.type, cmd->settings.described.data,
+                     cmd->settings.described.len);
     in_force_keep(c, r, &cmd->settings.properties);
     for_handler = resource_properties_set(c, r, &cmd->settings.properties);
     in_force_settle(c, r);

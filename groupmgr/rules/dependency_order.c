@@ -95,8 +95,7 @@ bool wait_is_over(const struct cluster *c, const struct resource_record *r)
     /* Nothing starts on a node that is down: its groups start elsewhere, or when it is back. A
      * resource also does not start on a node that may not own it. */
     if (c->level >= ABLE_NODES_LEVEL &&
-        (!node_is_up(group_record(r->resource.group)->owner) ||
-         !resource_possible_on(&r->resource, r->resource.group->owner)))
+        (!node_is_up(group_record(r->resource.group)->owner) || !resource_may_start_here(r)))
         return false;
     return r->waits && resource_is_wanted(r) && resource_is_provided(r, is_coming);
 }

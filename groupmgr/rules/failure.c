@@ -168,11 +168,10 @@ static enum cause fail_over(struct cluster *c, struct group_record *g)
 }
 
 /* Return whether `r` must not start where its group is: its possible owners were changed after it
- * had failed there. */
+ * had failed there, or the node has lost its type. */
 static bool is_excluded_here(const struct cluster *c, const struct resource_record *r)
 {
-    return c->level >= ABLE_NODES_LEVEL &&
-           !resource_possible_on(&r->resource, r->resource.group->owner);
+    return c->level >= ABLE_NODES_LEVEL && !resource_may_start_here(r);
 }
 
 /* Take the group to a node that may own it. This is not counted as a failover, since an
@@ -358,14 +357,11 @@ void restart_due(struct cluster *c, struct resource_record *r)
 }
 
 /* Try a failed resource anew, with all counters reset. Resources that wait for `r` start with it.
- * Do nothing if `r` is no longer wanted, or if its retry was switched off meanwhile. */
-void retry_due(struct cluster *c, struct resource_record *r)
+ */
+static void retry(struct cluster *c, struct resource_record *r)
 {
     struct group_record *g = group_record(r->resource.group);
 
-    if (r->resource.state != RESOURCE_FAILED || !resource_is_wanted(r) || r->resource.maintenance ||
-        r->resource.retry_period_ms == PERIOD_ENDLESS)
-        return;
     g->group.failovers = 0;
     g->group.failovers_since_ms = 0;
     tried_clear(c, g);
@@ -377,4 +373,24 @@ void retry_due(struct cluster *c, struct resource_record *r)
     else if (start_admit(c, g, CAUSE_RETRY))
         plan_set(c, r, PLAN_START, CAUSE_RETRY);
     group_touch(c, g, CAUSE_RETRY);
+}
+
+/* Do nothing if `r` is no longer wanted, or if its retry was switched off meanwhile. */
+void retry_due(struct cluster *c, struct resource_record *r)
+{
+    if (r->resource.state != RESOURCE_FAILED || !resource_is_wanted(r) || r->resource.maintenance ||
+        r->resource.retry_period_ms == PERIOD_ENDLESS)
+        return;
+    retry(c, r);
+}
+
+void failure_look_here(struct cluster *c, struct resource_record *r)
+{
+    struct group_record *g = group_record(r->resource.group);
+
+    if (!waits_for_another_node(r) || !node_can_host(g->owner) || is_excluded_here(c, r) ||
+        !group_rests(g) || group_awaits_hold(c, g))
+        return;
+    timer_set(c, &r->retry, 0);
+    retry(c, r);
 }

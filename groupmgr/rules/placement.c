@@ -62,6 +62,7 @@ bool placement_rule_lasts(enum placement_rule rule)
     case PLACEMENT_LOG_BEHIND:
     case PLACEMENT_NOT_POSSIBLE_OWNER:
     case PLACEMENT_REFUSED_BY_HANDLER:
+    case PLACEMENT_TYPE_MISSING:
     case PLACEMENT_LEFT_BEHIND:
         return true;
     default:
@@ -119,6 +120,11 @@ static void judge_exclusion(struct judging *j, struct judged *one)
     one->value = group_first_impossible(j->g, one->n);
     if (one->value < g->resource_count) {
         one->rule = PLACEMENT_NOT_POSSIBLE_OWNER;
+        return;
+    }
+    one->value = group_first_without_type(j->g, one->n);
+    if (one->value < g->resource_count) {
+        one->rule = PLACEMENT_TYPE_MISSING;
         return;
     }
     one->value = resource_refused(g, one->n);
@@ -314,6 +320,8 @@ uint32_t placement_target_code(struct cluster *c, struct group_record *g,
     case PLACEMENT_NOT_POSSIBLE_OWNER:
     case PLACEMENT_REFUSED_BY_HANDLER:
         return ERROR_HOST_NODE_NOT_RESOURCE_OWNER;
+    case PLACEMENT_TYPE_MISSING:
+        return ERROR_CLUSTER_RESTYPE_NOT_SUPPORTED;
     case PLACEMENT_ANTI_AFFINITY_ENFORCED:
         return ERROR_NODE_CANT_HOST_RESOURCE;
     case PLACEMENT_CAPACITY:

@@ -22,6 +22,13 @@ const struct resource *group_locked(const struct group_record *g)
     return NULL;
 }
 
+uint32_t target_lacks_type(const struct node_record *n, const struct resource *r,
+                           struct reply *reply)
+{
+    return refuse(reply, ERROR_CLUSTER_RESTYPE_NOT_SUPPORTED, "%s lacks %s, the type of %s",
+                  n->node.name, r->type, r->name);
+}
+
 uint32_t target_check(struct cluster *c, struct group_record *g, struct node_record *n,
                       enum operation_kind kind, bool ignore_affinity, struct reply *reply,
                       struct decision *ret)
@@ -34,8 +41,10 @@ uint32_t target_check(struct cluster *c, struct group_record *g, struct node_rec
     if (code != 0)
         return refuse(reply, code, "%s%s%s", n->node.name, node_host_remark(c, n),
                       n->node.log != LOG_CURRENT ? ": its log waits for its disk" : "");
-    if (!group_possible_on(g, n))
+    if (group_first_impossible(g, n) < g->group.resource_count)
         return refuse(reply, ERROR_HOST_NODE_NOT_RESOURCE_OWNER, "%s", n->node.name);
+    if (!group_possible_on(g, n))
+        return target_lacks_type(n, g->group.resources[group_first_without_type(g, n)], reply);
     /* If the group stays on its owner, check for room only if the group has to start. */
     if (n == g->owner && (kind == OPERATION_MOVE || group_runs(g)))
         return 0;
@@ -95,5 +104,9 @@ uint32_t target_for_online(struct cluster *c, struct group_record *g, bool choos
         group_runs(g)
             ? owner_code
             : nobody_code(c, g, &q, owner_code != 0 ? owner_code : ERROR_HOST_NODE_NOT_AVAILABLE);
+    if (code == ERROR_CLUSTER_RESTYPE_NOT_SUPPORTED)
+        return refuse(reply, code, "%s lacks the type %s, and there is no other node",
+                      g->owner->node.name,
+                      g->group.resources[group_first_without_type(g, g->owner)]->type);
     return refuse(reply, code, "%s, and there is no other node", g->owner->node.name);
 }

@@ -23,5 +23,8 @@ uint32_t target_elsewhere(struct cluster *c, struct group_record *g, bool ignore
  * node. */
 uint32_t target_for_online(struct cluster *c, struct group_record *g, bool choose,
                            bool ignore_affinity, struct reply *reply, struct decision *ret);
+/* Refuse a call because `n` lacks the type of `r`. */
+uint32_t target_lacks_type(const struct node_record *n, const struct resource *r,
+                           struct reply *reply);
 
 #endif

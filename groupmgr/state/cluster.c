@@ -5,6 +5,7 @@
 #include "groupmgr/state/event.h"
 #include "groupmgr/state/fence_device.h"
 #include "groupmgr/state/record.h"
+#include "groupmgr/state/type_descriptions.h"
 
 struct cluster *cluster_new(void)
 {
@@ -27,6 +28,7 @@ void cluster_free(struct cluster *c)
     events_release(&c->events); /* Do this first: events use the names of the other objects. */
     records_release(c);
     fence_devices_release(c);
+    descriptions_release(c);
     free(c->name);
     commons_release(OBJECT_CLUSTER, &c->settings);
     free(c);

@@ -9,7 +9,19 @@ enum { COMMAND_VERSION = 1 };
 
 /* ----------------------------------------------------------------- fields */
 
-enum form { NUMBER32, NUMBER64, TRUTH, CAUSE, TEXT, BYTES, PROPERTIES, NAMES, RENEWALS, REPORTS };
+enum form {
+    NUMBER32,
+    NUMBER64,
+    TRUTH,
+    CAUSE,
+    TEXT,
+    BYTES,
+    BLOB,
+    PROPERTIES,
+    NAMES,
+    RENEWALS,
+    REPORTS
+};
 
 /* A field of some kind: its key in the log, and its place in struct command. */
 struct field {
@@ -22,6 +34,7 @@ struct field {
 #define FORM_OF(member)                                                                          \
     _Generic(((struct command *)0)->member, uint32_t: NUMBER32, uint64_t: NUMBER64, bool: TRUTH, \
              const char *: TEXT, struct instructions: BYTES, struct property_list: PROPERTIES,   \
+             struct blob: BLOB,                                                                  \
              struct name_list: NAMES, struct renewal_list: RENEWALS, struct report_list: REPORTS)
 #define FIELD(key, member) {key, FORM_OF(member), offsetof(struct command, member)}
 #define CAUSE_FIELD(key, member) {key, CAUSE, offsetof(struct command, member)}
@@ -30,7 +43,7 @@ struct field {
 static const struct field settings[] = {
     FIELD("other", settings.group), FIELD("type", settings.type),
     FIELD("properties", settings.properties), FIELD("names", settings.owners),
-    FIELD("has_names", settings.has_owners), {NULL, 0, 0}};
+    FIELD("has_names", settings.has_owners), FIELD("described", settings.described), {NULL, 0, 0}};
 static const struct field operate[] = {
     FIELD("other", operate.target), FIELD("flags", operate.flags),
     FIELD("instructions", operate.instructions), {NULL, 0, 0}};
@@ -94,6 +107,9 @@ static const struct field *const fields_of[COMMAND_KIND_END] = {
         FIELD("boot", node_life.life.boot), FIELD("folder", node_life.life.folder),
         FIELD("ms", node_life.silent_ms),
         FIELD("client_address", node_life.client_address)),
+    [COMMAND_NODE_TYPES] = FIELDS(
+        FIELD("node", node_types.node), FIELD("incarnation", node_types.incarnation),
+        FIELD("names", node_types.names), FIELD("same_as", node_types.same_as)),
     [COMMAND_NODE_DOWN] = FIELDS(
         FIELD("node", node_down.node), FIELD("incarnation", node_down.incarnation),
         FIELD("node_seq", node_down.renewed_seq), CAUSE_FIELD("cause", node_down.cause),
@@ -176,6 +192,7 @@ static void member_write(struct field_writer *w, const struct field *f, const vo
     const struct renewal_list *renewals = member;
     const struct report_list *reports = member;
     const struct instructions *bytes = member;
+    const struct blob *blob = member;
 
     switch (f->form) {
     case CAUSE:
@@ -193,6 +210,9 @@ static void member_write(struct field_writer *w, const struct field *f, const vo
         break;
     case BYTES:
         field_bin(w, f->key, bytes->data, bytes->len);
+        break;
+    case BLOB:
+        field_bin(w, f->key, blob->data, blob->len);
         break;
     case PROPERTIES:
         maps_write(w, f->key, properties->items, properties->count, sizeof *properties->items,
@@ -312,6 +332,7 @@ static bool member_read(struct field_reader *r, const struct field *f, struct ar
                         void *member)
 {
     struct instructions *bytes = member;
+    struct blob *blob = member;
 
     switch (f->form) {
     case NUMBER32:
@@ -331,6 +352,9 @@ static bool member_read(struct field_reader *r, const struct field *f, struct ar
         return true;
     case BYTES:
         bytes->data = read_bin(r, f->key, &bytes->len);
+        return true;
+    case BLOB:
+        blob->data = read_bin(r, f->key, &blob->len);
         return true;
     case PROPERTIES:
         return properties_read(r, f->key, a, member);

@@ -237,7 +237,7 @@ uint64_t cluster_objects_digest(struct cluster *c)
     /* mix(0) is 0: in the first epoch, the digest is the same as in builds that know no epochs. */
     return mix(members + c->objects_sum + mix(digest_sink_end(&d)) + mix(c->fence_digest) +
                mix(digest_bytes(c->name, strlen(c->name)) + mix(c->forming_until_ms)) +
-               mix((uint64_t)c->level << 32) + mix(c->epoch - 1));
+               mix((uint64_t)c->level << 32) + mix(c->epoch - 1) + mix(c->descriptions_digest));
 }
 
 uint64_t cluster_digest(struct cluster *c)

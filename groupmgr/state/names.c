@@ -159,6 +159,7 @@ static const struct {
     [CAUSE_DISK_ROOM] = {"disk-room", "its disk has room again"},
     [CAUSE_DAEMON_RESTARTED] = {"daemon-restarted", "the daemon of @ had ended, and was started "
                                                     "again in time: what ran there ran on"},
+    [CAUSE_TYPES_CHANGED] = {"types-changed", "resource types were installed or removed"},
     [CAUSE_RENAMED] = {"renamed", "a client gave it another name"},
     [CAUSE_LAPSE_MONITOR_KILLED] = {"lapse-monitor-killed",
                                     "its monitor was killed, and it stayed out of the cluster"},
@@ -260,6 +261,7 @@ const char *command_kind_name(enum command_kind k)
         [COMMAND_NODE_LIFE] = "node-life",
         [COMMAND_GROUP_RENAME] = "group-rename",
         [COMMAND_RESOURCE_RENAME] = "resource-rename",
+        [COMMAND_NODE_TYPES] = "node-types",
     };
     return NAME_IN(names, k);
 }
@@ -303,6 +305,7 @@ static const struct {
                                       "is no possible owner of one of its resources"},
     [PLACEMENT_REFUSED_BY_HANDLER] = {"refused-by-handler",
                                       "one of its resources cannot come online there"},
+    [PLACEMENT_TYPE_MISSING] = {"type-missing", "lacks the type of one of its resources"},
     [PLACEMENT_LEFT_BEHIND] = {"left-behind", "is the node to get away from"},
     [PLACEMENT_ANTI_AFFINITY_ENFORCED] = {"anti-affinity-enforced",
                                           "has a group that it must not be together with"},

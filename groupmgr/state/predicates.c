@@ -112,9 +112,26 @@ unsigned group_first_impossible(const struct group_record *g, const struct node_
     return i;
 }
 
+unsigned group_first_without_type(const struct group_record *g, const struct node_record *n)
+{
+    unsigned i = 0;
+
+    while (i < g->group.resource_count && node_has_type_of(&n->node, g->group.resources[i]))
+        i++;
+    return i;
+}
+
+bool resource_may_start_here(const struct resource_record *r)
+{
+    const struct node *owner = &group_record(r->resource.group)->owner->node;
+
+    return resource_possible_on(&r->resource, owner->id) && node_has_type_of(owner, &r->resource);
+}
+
 bool group_possible_on(const struct group_record *g, const struct node_record *n)
 {
-    return group_first_impossible(g, n) == g->group.resource_count;
+    return group_first_impossible(g, n) == g->group.resource_count &&
+           group_first_without_type(g, n) == g->group.resource_count;
 }
 
 bool group_may_own(const struct group_record *g, const struct node_record *n)

@@ -61,9 +61,14 @@ unsigned hosts_up(const struct cluster *c);
 /* Get the position of the first resource of `g` that does not have `n` among its possible owners;
  * resource_count if there is no such resource. */
 unsigned group_first_impossible(const struct group_record *g, const struct node_record *n);
-/* True if all resources of `g` have `n` among their possible owners, whatever the state of `n`. */
+/* True if all resources of `g` have `n` among their possible owners, and `n` has their types,
+ * whatever the state of `n`. */
 bool group_possible_on(const struct group_record *g, const struct node_record *n);
 /* True if `n` is a possible owner of the group and can host groups now. */
 bool group_may_own(const struct group_record *g, const struct node_record *n);
+/* Get the position of the first resource whose type `n` lacks; resource_count if there is none. */
+unsigned group_first_without_type(const struct group_record *g, const struct node_record *n);
+/* Return whether the group's owner is a possible owner of `r`, and has its type. */
+bool resource_may_start_here(const struct resource_record *r);
 
 #endif

@@ -7,6 +7,7 @@
 #include "groupmgr/state/common_property.h"
 #include "groupmgr/state/digest.h"
 #include "groupmgr/state/event.h"
+#include "groupmgr/state/node_types.h"
 #include "groupmgr/state/property.h"
 #include "groupmgr/state/refused_nodes.h"
 #include "groupmgr/state/session.h"
@@ -78,6 +79,7 @@ static void node_free(struct cluster *c, struct node_record *n)
     free(n->node.client_address);
     free(n->node.disk);
     free(n->node.fence_levels.text);
+    type_set_drop(n->node.types);
     commons_release(OBJECT_NODE, &n->node);
     free(n->groups);
     group_list_release(&n->preferring);

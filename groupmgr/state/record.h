@@ -91,6 +91,7 @@ struct resource_record {
     struct tracked tracked;
     uint64_t properties_digest; /* Digest of the private properties. */
     bool properties_digested;   /* `properties_digest` is up to date. */
+    uint64_t type_found_in;     /* Digest of a type_set that has its type. Only a cache. */
     enum plan plan;
     enum cause plan_cause;
     bool waits; /* The start was given up, since a provider would not start. The start is planned
@@ -184,6 +185,9 @@ struct cluster {
     struct fence_device **fence_devices; /* In order of creation. */
     unsigned fence_device_count;
     uint64_t fence_digest; /* Digest of all fence devices. */
+
+    struct description *descriptions; /* type_descriptions.h; the oldest first. */
+    uint64_t descriptions_digest;
 
     struct affinity_class *apart, *together; /* account.h */
     struct quantity *quantities;

@@ -48,7 +48,7 @@ void refusals_clear(struct cluster *c, struct resource_record *r)
     digest_touch(c, &r->tracked);
 }
 
-static void refusal_remove(struct cluster *c, struct resource_record *r, uint32_t node)
+void refusal_remove(struct cluster *c, struct resource_record *r, uint32_t node)
 {
     struct resource *res = &r->resource;
     unsigned at = 0;

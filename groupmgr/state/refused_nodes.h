@@ -16,5 +16,7 @@ void refusals_forget(struct cluster *c, const struct node_record *n);
  * that list when it has no refusals left. */
 void refusing_add(struct cluster *c, struct resource_record *r);
 void refusing_remove(struct cluster *c, struct resource_record *r);
+/* Forget that `r` has refused `node`, if it has. */
+void refusal_remove(struct cluster *c, struct resource_record *r, uint32_t node);
 
 #endif

@@ -122,6 +122,7 @@ bool node_read(struct cluster *c, const struct value *v)
     timer_set(c, &n->quarantine, read_uint(&r, "quarantined_until_ms", UINT64_MAX));
     whole &= fencing_read(&r, &n->node.fencing);
     whole &= fence_levels_read(&r, &n->node.fence_levels);
+    (void)read_uint(&r, "types", UINT64_MAX); /* type_sets_read() takes it. */
     commons_read(OBJECT_NODE, &n->node, &r);
     whole &= lapse_read(&r, &n->node.lapse);
     if (!fields_end(&r) || !whole)

@@ -5,6 +5,8 @@
 #include "groupmgr/state/candidates.h"
 #include "groupmgr/state/common_property.h"
 #include "groupmgr/state/fields.h"
+#include "groupmgr/state/node_types.h"
+#include "groupmgr/state/type_descriptions.h"
 
 static void why_fields(const void *object, struct field_writer *w)
 {
@@ -92,6 +94,7 @@ static void node_fields(const void *object, struct field_writer *w)
     node_fencing_fields(n, w);
     if (field_object(w, "lapse", n->lapse.down_index != 0 || n->lapse.why.index != 0))
         fields_write(&n->lapse, lapse_fields, w->s);
+    field_uint(w, "types", n->types != NULL ? n->types->digest : 0);
     commons_write(OBJECT_NODE, n, w);
 }
 
@@ -338,6 +341,8 @@ static void cluster_fields(const void *object, struct field_writer *w)
     if (field_array(w, "nodes", c->node_count))
         for (unsigned i = 0; i < c->node_count; i++)
             node_write(c->nodes[i], w->s);
+    type_sets_write(c, w);
+    descriptions_write(c, w);
     field_uint(w, "node_id_max", c->node_id_max);
     if (field_array(w, "departed", c->departed_count))
         for (unsigned i = 0; i < c->departed_count; i++)

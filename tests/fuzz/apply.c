@@ -223,6 +223,7 @@ static void step_call(struct input *in, struct step *s)
 
 static void step_any(const struct cluster *c, struct input *in, struct step *s)
 {
+    static const char *const types[] = {"dummy", "other"};
     unsigned kind = take(in);
 
     memset(s, 0, sizeof *s);
@@ -236,6 +237,10 @@ static void step_any(const struct cluster *c, struct input *in, struct step *s)
     case COMMAND_NODE_ENDED:
         step_node(c, in, s);
         s->draft.level = take(in) % 8 == 0 ? LEVEL_MAX - 1 : LEVEL_MAX;
+        break;
+    case COMMAND_NODE_TYPES:
+        step_node(c, in, s);
+        s->draft.names = (struct name_list){types + take(in) % 2, 1};
         break;
     case COMMAND_PULSE:
         step_pulse(c, in, s);

@@ -55,6 +55,20 @@ static void check_refusal(const struct command *cmd, const struct reply *reply, 
               command_kind_name(cmd->kind), reply->code);
 }
 
+/* No resource starts on a node that its group has just come to, and that lacks its type. */
+static void check_types(const struct cluster *c)
+{
+    for (const struct group *g = NULL; (g = cluster_next_group(c, g)) != NULL;) {
+        const struct node *owner = cluster_node(c, g->owner);
+        bool has_come = g->placement.why.index == cluster_index(c);
+
+        for (unsigned i = 0; has_come && i < g->resource_count; i++)
+            cr_assert(g->resources[i]->operation != cluster_index(c) ||
+                      g->resources[i]->state != RESOURCE_ONLINE_PENDING ||
+                      node_has_type(owner, g->resources[i]->type));
+    }
+}
+
 static void play(uint64_t seed, unsigned rounds)
 {
     struct dice d = {seed};
@@ -80,6 +94,7 @@ static void play(uint64_t seed, unsigned rounds)
         throw_any(w.cluster, &d, &t);
         world_apply(&w, &t.cmd);
         check_refusal(&t.cmd, &w.reply, cluster_objects_digest(w.cluster) == before);
+        check_types(w.cluster);
         apply_from_log(twin, w.now_ms, &t.cmd, &reply);
         cr_assert_eq(memcmp(&reply, &w.reply, sizeof reply), 0, "seed %llu, round %u",
                      (unsigned long long)seed, i);

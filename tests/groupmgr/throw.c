@@ -55,6 +55,20 @@ static void throw_node(const struct cluster *c, struct dice *d, struct throw *t)
     }
 }
 
+/* Most nodes have the type of most resources, or nothing would run. */
+static void throw_types(const struct cluster *c, struct dice *d, struct throw *t)
+{
+    static const char *const types[] = {"agent", "dummy", "other"};
+    static const struct name_list lists[] = {{types, 3},     {types, 3},     {types, 2},
+                                             {types + 1, 2}, {types + 2, 1}, {types, 0}};
+    const struct node *n = cluster_node(c, (uint32_t)(1 + roll(d, 4)));
+
+    t->draft.kind = COMMAND_NODE_TYPES;
+    t->draft.node = n != NULL ? n->id : 0;
+    t->draft.incarnation = n != NULL ? n->incarnation - (roll(d, 10) == 0) : 0;
+    t->draft.names = lists[roll(d, sizeof lists / sizeof lists[0])];
+}
+
 static void throw_pulse(const struct cluster *c, struct dice *d, struct throw *t)
 {
     t->draft.kind = COMMAND_PULSE;
@@ -223,7 +237,7 @@ static void throw_call(struct dice *d, struct throw *t)
         if (draft->kind == COMMAND_RESOURCE_ADD_OWNER ||
             draft->kind == COMMAND_RESOURCE_REMOVE_OWNER)
             draft->other = PICK(d, nodes);
-        draft->type = "dummy";
+        draft->type = roll(d, 4) == 0 ? "agent" : "dummy";
         if (draft->kind == COMMAND_RESOURCE_DEPENDENCIES)
             throw_expression(d, t);
     }
@@ -333,7 +347,7 @@ static void throw_fencing(const struct cluster *c, struct dice *d, struct throw 
 
 void throw_any(const struct cluster *c, struct dice *d, struct throw *t)
 {
-    uint64_t what = roll(d, 23);
+    uint64_t what = roll(d, 24);
 
     memset(t, 0, sizeof *t);
     if (what == 0)
@@ -354,10 +368,14 @@ void throw_any(const struct cluster *c, struct dice *d, struct throw *t)
         throw_placement(d, t);
     else if (what <= 15)
         throw_fencing(c, d, t);
+    else if (what == 23)
+        throw_types(c, d, t);
     else
         throw_call(d, t);
     if (t->draft.kind == COMMAND_RESOURCE_CREATE || t->draft.kind == COMMAND_RESOURCE_SET ||
         (t->draft.kind == COMMAND_GROUP_SET && what != 12 && what != 13))
         throw_property(d, t);
     t->cmd = draft_command(&t->draft);
+    if (t->cmd.kind == COMMAND_RESOURCE_CREATE || t->cmd.kind == COMMAND_RESOURCE_SET)
+        t->cmd.settings.described = (struct blob){t->instructions, roll(d, 3)};
 }

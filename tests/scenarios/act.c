@@ -155,6 +155,20 @@ static void node_goes(struct stage *s, const struct node *n, struct words *w)
     stage_draft(s, &draft);
 }
 
+/* node NAME has TYPE...: in ascending order */
+static void node_has(struct stage *s, const struct node *n, struct words *w)
+{
+    const char *names[8];
+    struct draft draft = {.kind = COMMAND_NODE_TYPES,
+                          .node = n->id,
+                          .incarnation = n->incarnation,
+                          .names.items = names};
+
+    while (!words_done(w) && draft.names.count < sizeof names / sizeof names[0])
+        names[draft.names.count++] = needed(s, w, "a type");
+    stage_draft(s, &draft);
+}
+
 static void act_node(struct stage *s, struct words *w)
 {
     const char *name = needed(s, w, "a node");
@@ -168,6 +182,8 @@ static void act_node(struct stage *s, struct words *w)
         stage_alarm(s, "no node is named %s", name);
     if (words_take(w, "recovers"))
         node_recovers(s, n, w);
+    else if (words_take(w, "has"))
+        node_has(s, n, w);
     else if (words_take(w, "silent"))
         s->silent[n->id] = true;
     else if (words_take(w, "back"))
