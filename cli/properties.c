@@ -17,6 +17,7 @@ static void from_type(const struct type_property *p, struct property_info *ret)
                                   .kind = kinds[p->kind],
                                   .own = true,
                                   .required = p->required,
+                                  .secret = p->secret,
                                   .assignments = p->assignments,
                                   .min = p->min,
                                   .max = p->max,
@@ -62,10 +63,10 @@ static bool object_of(const char *noun, enum object_kind *ret)
     return false;
 }
 
-bool property_at(const char *noun, const char *type, unsigned position, struct property_info *ret)
+bool property_at(const char *noun, const struct type *type, unsigned position,
+                 struct property_info *ret)
 {
-    const struct type *t = type != NULL ? type_find(type) : NULL;
-    unsigned own = t != NULL ? t->property_count : 0;
+    unsigned own = type != NULL ? type->property_count : 0;
     const struct common_property *p;
     enum object_kind object;
 
@@ -81,7 +82,7 @@ bool property_at(const char *noun, const char *type, unsigned position, struct p
     if (!object_of(noun, &object))
         return false;
     if (position < own) {
-        from_type(&t->properties[position], ret);
+        from_type(&type->properties[position], ret);
         return true;
     }
     p = common_property(object, position - own);
@@ -90,7 +91,8 @@ bool property_at(const char *noun, const char *type, unsigned position, struct p
     return p != NULL;
 }
 
-bool property_find(const char *noun, const char *type, const char *name, struct property_info *ret)
+bool property_find(const char *noun, const struct type *type, const char *name,
+                   struct property_info *ret)
 {
     for (unsigned i = 0; property_at(noun, type, i, ret); i++)
         if (name_equal(ret->name, name))
@@ -205,7 +207,7 @@ const char *properties_noun(const struct cli *cli)
 
 /* Read from the node's own copy of the state, even if it is old: a resource's type never
  * changes. */
-const char *properties_type(struct cli *cli)
+const struct type *properties_type(struct cli *cli)
 {
     const struct value *resource;
     const char *type = NULL;
@@ -213,7 +215,7 @@ const char *properties_type(struct cli *cli)
     struct call call;
 
     if (cli_has(cli, OPTION_TYPE))
-        return cli->options[OPTION_TYPE];
+        return type_find(cli->options[OPTION_TYPE]);
     if (strcmp(cli->noun, "resource") != 0 || cli->operand == NULL)
         return NULL;
     call_init(&call, "resource.get", false);
@@ -223,5 +225,5 @@ const char *properties_type(struct cli *cli)
     if (cli_call(cli, &call, NULL, &cli->arena, &resource) == CLI_DONE)
         value_get_str(resource, "type", SIZE_MAX, &type);
     cli->quiet = quiet;
-    return type;
+    return type != NULL ? type_find(type) : NULL;
 }

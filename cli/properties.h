@@ -7,11 +7,14 @@
 #include "base/measure.h"
 #include "cli/call.h"
 
+struct type;
+
 struct property_info {
     const char *name;
     enum setting_kind kind;
     bool own; /* Belongs to one resource type: absent until it is set. */
     bool required;
+    bool secret;
     bool assignments;        /* MULTI_SZ: each item is NAME=VALUE, and may have several lines. */
     uint32_t min, max;       /* DWORD; numbers outside may be allowed if they have words. */
     bool is_signed;          /* DWORD: may be negative, down to -max. */
@@ -25,8 +28,10 @@ struct property_info {
  * have no properties. For a resource, the properties of `type` come first. If `type` is NULL, only
  * the properties common to all resources count. Returns false if `position` is past the last
  * property. */
-bool property_at(const char *noun, const char *type, unsigned position, struct property_info *ret);
-bool property_find(const char *noun, const char *type, const char *name, struct property_info *ret);
+bool property_at(const char *noun, const struct type *type, unsigned position,
+                 struct property_info *ret);
+bool property_find(const char *noun, const struct type *type, const char *name,
+                   struct property_info *ret);
 /* Returns whether `name` is a number or a list in some resource type. The value of such a property
  * can be parsed only if the type is known. */
 bool property_may_need_type(const char *name);
@@ -52,6 +57,7 @@ const char *property_preset(struct arena *a, const struct property_info *info);
 /* One property of an object, as it is shown to people. */
 struct property_shown {
     const struct value_pair *pair;
+    bool masked;        /* A secret: `value` does not show it. */
     bool missing;       /* Not in the node's answer: `pair` has the default. */
     const char *value;  /* "180000 ms (3 min)" */
     const char *origin; /* "set", "default", "needed", "pending"; "": none of these. */
@@ -74,7 +80,7 @@ void properties_print(const struct cli *cli, struct arena *a, const char *indent
 
 /* Print the properties that were changed since the resource was started. Show their old values,
  * which the resource still uses. If there are none, print nothing and return false. */
-bool properties_print_pending(const struct cli *cli, struct arena *a, const char *indent,
+bool properties_print_pending(struct cli *cli, struct arena *a, const char *indent,
                               const struct value *resource);
 
 /* -------------------------------------------------------- the command line */
@@ -82,7 +88,15 @@ bool properties_print_pending(const struct cli *cli, struct arena *a, const char
 /* Get the noun whose properties the command line is about. */
 const char *properties_noun(const struct cli *cli);
 /* Get the type of the resource that the command line is about; NULL if it is about no resource, or
- * the type is unknown. */
-const char *properties_type(struct cli *cli);
+ * the type is unknown. A member of a family is taken as its family. */
+const struct type *properties_type(struct cli *cli);
+
+/* ---------------------------------------------------------- type_answer.c */
+
+/* Get the type that an answer to type.get describes, in `a`. Its texts are clean. */
+const struct type *type_of_answer(struct arena *a, const struct value *answer);
+/* Get the type of `resource`, an answer to resource.get; NULL if it is unknown. For a member of a
+ * family, the node is asked; if it has no description, the result is the family. */
+const struct type *type_of_resource(struct cli *cli, const struct value *resource);
 
 #endif

@@ -126,7 +126,7 @@ static bool is_for_cluster(const struct setting *s)
 /* Get the metadata of property `name`. Ask the cluster for the type of the resource only if the
  * type matters. `*type` is NULL at first and keeps the answer, so that the cluster is asked only
  * once. */
-static bool find_info(struct cli *cli, const char *name, const char **type,
+static bool find_info(struct cli *cli, const char *name, const struct type **type,
                       struct property_info *ret)
 {
     const char *noun = properties_noun(cli);
@@ -141,7 +141,7 @@ static bool find_info(struct cli *cli, const char *name, const char **type,
 }
 
 /* Warn that a small plain number means milliseconds, if the user may have meant seconds. */
-static void doubt_unit(struct cli *cli, const struct setting *s, const char **type)
+static void doubt_unit(struct cli *cli, const struct setting *s, const struct type **type)
 {
     struct property_info info;
 
@@ -154,7 +154,7 @@ static void doubt_unit(struct cli *cli, const struct setting *s, const char **ty
 
 static bool take_measures(struct cli *cli, struct setting *all, unsigned count)
 {
-    const char *type = NULL;
+    const struct type *type = NULL;
     struct property_info info;
 
     for (unsigned i = 0; i < count; i++) {
@@ -288,8 +288,8 @@ static uint32_t add_instruction(struct proplist_builder *list, const struct sett
     return ERROR_INVALID_PARAMETER;
 }
 
-/* Warn if no type of resource has this name. It is no error: resources ignore instructions that are
- * not for them, and programs may count on that. */
+/* Warn if the name looks like a mistyped type. It is no error: resources ignore instructions that
+ * are not for them, and programs may count on that. The node warns of all such instructions. */
 static void warn_unknown_type(struct cli *cli, const char *type)
 {
     struct nearest n = {.word = type};
@@ -297,6 +297,8 @@ static void warn_unknown_type(struct cli *cli, const char *type)
     if (property_instruction(type) != NULL)
         return;
     property_types(nearest_take, &n);
+    if (nearest_text(&cli->arena, &n)[0] == '\0')
+        return;
     fprintf(cli->io->err, "! --set %s: no type of resource is called that%s\n", type,
             nearest_text(&cli->arena, &n));
 }

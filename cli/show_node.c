@@ -105,6 +105,24 @@ static const char *text_groups(struct arena *a, const struct value *node)
     return text;
 }
 
+/* Add how many resource types the node has, and which of the other nodes' it lacks. */
+static void add_types(struct table *t, struct arena *a, const struct value *node)
+{
+    enum { NAMED_MAX = 5 };
+    const struct value *missing = value_get_array(node, "types_missing");
+    const char *text = text_field(a, node, "types");
+
+    if (!text_is_known(text))
+        return;
+    for (uint32_t i = 0; missing != NULL && i < missing->len && i < NAMED_MAX; i++)
+        text = arena_printf(a, "%s%s%s", text, i == 0 ? "; lacks " : ", ",
+                            text_value(a, &missing->items[i]));
+    if (missing != NULL && missing->len > NAMED_MAX)
+        text =
+            arena_printf(a, "%s and %u more: `holdfast type list`", text, missing->len - NAMED_MAX);
+    pairs_add(t, "types", text);
+}
+
 int run_node_show(struct cli *cli)
 {
     struct arena *a = &cli->arena;
@@ -146,6 +164,7 @@ int run_node_show(struct cli *cli)
         pairs_add(&t, "exposed",
                   arena_printf(a, "services run on if all of Holdfast is killed at once: %s",
                                text_field(a, node, "exposed")));
+    add_types(&t, a, node);
     add_gaps(&t, a, node);
     add_policy(&t, a, node);
     if (text_is_known(text_field(a, node, "trouble")))

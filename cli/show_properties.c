@@ -2,9 +2,11 @@
  * and its purpose. */
 #include <string.h>
 
+#include "base/secret.h"
 #include "base/text.h"
 #include "cli/output.h"
 #include "cli/properties.h"
+#include "resources/types/types.h"
 
 enum { VALUE_WIDTH = 28 }; /* Wide enough for all values except command lines. */
 
@@ -50,6 +52,21 @@ static void describe(struct arena *a, const struct property_info *info, struct p
         p->value = text_list(a, v);
 }
 
+/* Hide the value of a secret. Without the description of a family's member, any of its own
+ * properties may be one. */
+static void mask_if_secret(const struct type *type, struct property_shown *p)
+{
+    const struct value *key = &p->pair->key;
+    struct property_info info;
+
+    if (type == NULL || key->type != VALUE_STR || p->pair->value.type == VALUE_NIL)
+        return;
+    p->masked =
+        property_find("resource", type, key->str, &info) ? info.secret : type->family != NULL;
+    if (p->masked)
+        p->value = SECRET_MASK;
+}
+
 static const struct value_pair *preset_pair(struct arena *a, const struct property_info *info)
 {
     struct value_pair *pair = arena_alloc(a, sizeof *pair);
@@ -90,7 +107,7 @@ static void add_fields(struct arena *a, const struct value *object,
 }
 
 /* Add the properties of the object's type that were never set. */
-static void add_missing(struct arena *a, const char *noun, const char *type,
+static void add_missing(struct arena *a, const char *noun, const struct type *type,
                         struct property_shown *list, unsigned *count)
 {
     struct property_info info;
@@ -120,12 +137,11 @@ unsigned properties_of(struct cli *cli, const char *noun, const struct value *ob
                        const struct property_field *fields, struct property_shown **ret)
 {
     const struct value *properties = value_get_map(object, "properties");
-    const char *type = NULL;
+    const struct type *type = type_of_resource(cli, object);
     struct arena *a = &cli->arena;
     struct property_info info;
     unsigned count = 0, most = properties != NULL ? properties->len : 0;
 
-    value_get_str(object, "type", SIZE_MAX, &type);
     for (unsigned i = 0; fields != NULL && fields[i].name != NULL; i++)
         most++;
     for (unsigned i = 0; property_at(noun, type, i, &info) && info.own; i++)
@@ -139,6 +155,7 @@ unsigned properties_of(struct cli *cli, const char *noun, const struct value *ob
         add(a, *ret, &count, &properties->pairs[i]);
         if (property_find(noun, type, key->str, &info))
             describe(a, &info, &(*ret)[count - 1]);
+        mask_if_secret(type, &(*ret)[count - 1]);
     }
     add_fields(a, object, fields, *ret, &count);
     add_missing(a, noun, type, *ret, &count);
@@ -155,7 +172,7 @@ static const char *text_with_lines(const struct property_shown *p)
     const struct value *v = &p->pair->value;
     const char *end = v->type == VALUE_STR ? strchr(v->str, '\n') : NULL;
 
-    return end != NULL && end[1] != '\0' ? v->str : NULL;
+    return !p->masked && end != NULL && end[1] != '\0' ? v->str : NULL;
 }
 
 /* Print a text of several lines below the name of its property. */
@@ -172,15 +189,15 @@ static void print_lines(const struct cli *cli, struct arena *a, const char *inde
     }
 }
 
-bool properties_print_pending(const struct cli *cli, struct arena *a, const char *indent,
+bool properties_print_pending(struct cli *cli, struct arena *a, const char *indent,
                               const struct value *resource)
 {
     const struct value *pending = value_get_map(resource, "pending_properties");
-    const char *type = NULL;
+    const struct type *type;
 
     if (pending == NULL || pending->len == 0)
         return false;
-    value_get_str(resource, "type", SIZE_MAX, &type);
+    type = type_of_resource(cli, resource);
     fprintf(cli->io->out, "%spending until it is next brought online; it runs with:\n", indent);
     for (uint32_t i = 0; i < pending->len; i++) {
         struct property_shown p = {.pair = &pending->pairs[i]};
@@ -192,6 +209,7 @@ bool properties_print_pending(const struct cli *cli, struct arena *a, const char
             p.value = "(not set)";
         else if (property_find("resource", type, name, &info))
             describe(a, &info, &p);
+        mask_if_secret(type, &p);
         if (text_with_lines(&p) != NULL)
             print_lines(cli, a, arena_printf(a, "%s  ", indent), &p);
         else

@@ -106,6 +106,8 @@ int run_resource_show(struct cli *cli)
         pairs_add(&t, "possible owners", text_field(a, r, "possible"));
     if (strcmp(text_field(a, r, "refused"), "-") != 0)
         pairs_add(&t, "cannot run on", text_field(a, r, "refused"));
+    if (text_is_known(text_field(a, r, "type_missing_on")))
+        pairs_add(&t, "type missing on", text_field(a, r, "type_missing_on"));
     pairs_add(&t, "cause", text_field(a, r, "cause"));
     if (text_failure(a, r)[0] != '\0')
         pairs_add(&t, "last result", text_failure(a, r));

@@ -132,6 +132,11 @@ static unsigned tell_fencing(const struct story *s)
     if (waits || value_number(s->group, "ending_at_ms") != 0)
         fprintf(s->out, "  at once if you have seen that %s is off: `holdfast fence confirm %s`\n",
                 owner, owner);
+    if (!waits && value_number(s->group, "ending_at_ms") != 0)
+        fprintf(s->out,
+                "  sooner in future with a fence device for %s (`holdfast fence --help`), or if "
+                "you lower the budget: `holdfast resource set %s TerminateBudget=TIME`\n",
+                owner, text_field(s->a, s->group, "ending_resource"));
     return waits;
 }
 

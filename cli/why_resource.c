@@ -45,6 +45,7 @@ static bool is_remarkable(const struct story *s, const struct value *r)
     return strcmp(text_state(s->a, r, "state"), wanted_state(s, r)) != 0 || is_kept_offline(s, r) ||
            value_is_true(r, "locked") || value_is_true(r, "maintenance") ||
            text_is_known(text_field(s->a, r, "refused")) ||
+           text_is_known(text_field(s->a, r, "type_missing_on")) ||
            value_has_str(value_get_array(r, "status"), "embedded-failure") || has_pending(r) ||
            outcome_stayed(r) != NULL || outcome_has_ended(r) ||
            text_is_known(text_field(s->a, r, "obstacle"));
@@ -257,6 +258,9 @@ void why_tell_resource(struct story *s, const struct value *r)
                 failure);
     if (text_is_known(refused))
         fprintf(s->out, "    It cannot come online on %s: its handler says so.\n", refused);
+    if (text_is_known(text_field(s->a, r, "type_missing_on")))
+        fprintf(s->out, "    It does not start on %s: its type %s is not installed there.\n",
+                text_field(s->a, r, "type_missing_on"), text_field(s->a, r, "type"));
 }
 
 /* Tell about the resources that are in an unusual state now. If `past`, tell instead about those

@@ -18,6 +18,7 @@
 struct aio_room;
 struct api;
 struct relay;
+struct catalog;
 struct consensus;
 struct fence;
 struct marks;
@@ -47,6 +48,7 @@ struct api_config {
     struct executor *executor;
     struct fence *fence;
     struct exposure *exposure;
+    struct catalog *catalog;
     struct peers *peers;
     struct marks *marks;
     bool witness; /* This node's file makes it a witness. */

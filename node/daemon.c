@@ -84,6 +84,7 @@ static void open_core(struct daemon *d)
     pulse.relay = d->relay;
     d->pulse = pulse_open(&pulse);
     d->exposure = exposure_open(&d->loop, d->replica, d->peers, d->self);
+    d->catalog = catalog_open(&d->loop, d->replica, d->relay, d->self);
     d->fence = fence_open(&d->loop, d->replica, d->relay, d->pulse, d->members, d->self);
 }
 
@@ -168,6 +169,7 @@ static uint32_t open_api(struct daemon *d, char **ret_why)
                                 .executor = d->executor,
                                 .fence = d->fence,
                                 .exposure = d->exposure,
+                                .catalog = d->catalog,
                                 .refuse_peer = daemon_refuse_peer,
                                 .recover = on_recover,
                                 .learn = daemon_learn,
@@ -238,6 +240,7 @@ void daemon_close(struct daemon *d)
     aio_room_close(&d->aio_room);
     fence_close(d->fence); /* Before api_close(): fence_close() answers pending requests. */
     api_close(d->api);
+    catalog_close(d->catalog);
     pulse_close(d->pulse);
     members_close(d->members);
     space_close(d->space);
@@ -261,6 +264,7 @@ static void free_all(struct daemon *d)
 {
     api_free(d->api);
     fence_free(d->fence);
+    catalog_free(d->catalog);
     exposure_free(d->exposure);
     pulse_free(d->pulse);
     members_free(d->members);

@@ -9,6 +9,7 @@
 #include "consensus/consensus.h"
 #include "node/aio_room.h"
 #include "node/api.h"
+#include "node/catalog.h"
 #include "node/config.h"
 #include "node/data_dir.h"
 #include "node/doubt.h"
@@ -64,6 +65,7 @@ struct daemon {
     struct executor *executor;
     struct fence *fence;
     struct exposure *exposure;
+    struct catalog *catalog;
     struct consensus *consensus;
     struct api *api;
     struct monitor *monitor;

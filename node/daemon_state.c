@@ -242,6 +242,7 @@ static void on_applied(void *data)
     relay_on_applied(d->relay);
     pulse_on_applied(d->pulse);
     begin_anew_if_leaving(d);
+    catalog_on_state(d->catalog, d->incarnation);
     fence_look(d->fence);
     if (d->stop != NULL)
         stop_on_applied(d->stop);

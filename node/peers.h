@@ -7,6 +7,7 @@
  *   peer.barrier   {position}
  *   peer.log       {term, index, leader, waiting}: where its log ends, and marks_is_waiting()
  *   peer.agent     nil: this node has that fence agent, and can use it
+ *   peer.type      see node/api/type_search.c
  *   peer.mark, peer.watchdog, peer.output, peer.trouble: see node/marks.h, node/api/watchdog.c,
  *                  node/api/resource_logs.c and node/exposure.h
  *

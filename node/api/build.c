@@ -365,6 +365,11 @@ uint32_t build_fence_level(struct building *b)
     return build_named(b);
 }
 
+void build_warn(struct building *b, const char *text)
+{
+    b->warning = b->warning != NULL ? arena_printf(&b->arena, "%s; %s", b->warning, text) : text;
+}
+
 uint32_t build_command(struct building *b, const struct method *m)
 {
     b->cmd.kind = m->command;

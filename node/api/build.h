@@ -7,13 +7,16 @@
 #include "node/api/table.h"
 
 struct api;
+struct request;
 struct type;
+struct type_found;
 
 /* A command that is built from a call's parameters. It borrows from `arena` and `params`. The
- * caller sets the first two members, and zeroes the others. */
+ * caller sets the first three members, and zeroes the others. */
 struct building {
     struct api *api;
     const struct value *params; /* Checked by method_check(). */
+    const struct type_found *found; /* What a search for the resource's type found; NULL: none. */
     struct arena arena;         /* The caller releases it. */
     struct command cmd;
     enum object_kind object; /* Kind of object whose common properties the call sets; 0: none. */
@@ -23,6 +26,11 @@ struct building {
 
 /* Fill b->cmd for a call that has `m->build`. Returns 0, or a code with the reason in b->fault. */
 uint32_t build_command(struct building *b, const struct method *m);
+
+/* Add a sentence to b->warning. */
+void build_warn(struct building *b, const char *text);
+/* change.c: serve_change() for a call about a resource, after a search for its type. */
+void serve_change_of_type(const struct request *r, const struct type_found *found);
 
 /* For the table: m->build of changing calls. */
 uint32_t build_cluster_set(struct building *b);
@@ -58,7 +66,12 @@ const struct property *build_given(const struct building *b, const char *name);
 void build_add(struct building *b, const struct property *p);
 
 /* default_budget.c: add the TerminateBudget that follows from the properties in b->cmd, if any. For
- * a new resource, `r` is NULL. */
-void build_budget(struct building *b, const struct type *type, const struct resource *r);
+ * a new resource, `r` is NULL. `former` is the type as it was described before this command. */
+void build_budget(struct building *b, const struct type *former, const struct type *type,
+                  const struct resource *r);
+
+/* instructions.c: refuse instructions in b->cmd that a resource cannot read, and warn of those that
+ * no resource takes. */
+uint32_t build_check_instructions(struct building *b);
 
 #endif

@@ -6,6 +6,7 @@
 #include "base/text.h"
 #include "node/api/build.h"
 #include "node/api/private.h"
+#include "node/api/type_search.h"
 #include "node/replica.h"
 #include "resources/types/types.h"
 
@@ -28,21 +29,85 @@ void build_add(struct building *b, const struct property *p)
     b->cmd.settings.properties = (struct property_list){list, count + 1};
 }
 
+static const struct cluster *state_of(const struct building *b)
+{
+    return replica_cluster(b->api->config.replica);
+}
+
+/* Check the name of a property of a family's member. Names compare without case here, but the
+ * member's own do not: so take its spelling, and refuse a name that would set another property. */
+static uint32_t spell_for_member(struct building *b, const struct type *type, struct property *p)
+{
+    const struct common_property *common = common_named(OBJECT_RESOURCE, p->name);
+    const struct type_property *first = type_find_property(type, p->name);
+    const char *taken = common != NULL ? common->name : first != NULL ? first->name : p->name;
+
+    for (unsigned i = 0; strcmp(taken, p->name) != 0 && i < type->property_count; i++) {
+        if (strcmp(type->properties[i].name, p->name) != 0)
+            continue;
+        snprintf(b->fault, sizeof b->fault,
+                 "the parameter %.60s cannot be told from the property %.60s: set it with "
+                 "Environment=OCF_RESKEY_%.60s=VALUE",
+                 p->name, taken, p->name);
+        return ERROR_INVALID_PARAMETER;
+    }
+    p->name = arena_printf(&b->arena, "%s", taken);
+    return 0;
+}
+
+/* Return whether `p` only removes a property of `r`, which a former description may have had. */
+static bool is_removal(const struct property *p, const struct resource *r)
+{
+    for (unsigned i = 0; r != NULL && i < r->property_count; i++)
+        if (name_equal(r->properties[i].name, p->name))
+            return p->type != PROPERTY_DWORD && p->text_len == 0;
+    return false;
+}
+
 /* Check private properties by the type's table; groupmgr checks the common ones. */
-static uint32_t check_private(struct building *b, const struct type *type)
+static uint32_t check_private(struct building *b, const struct type *type, const struct resource *r)
 {
     const struct value *map = value_get_map(b->params, "properties");
+    uint32_t code = 0;
 
-    for (uint32_t i = 0; map != NULL && i < map->len; i++) {
-        const char *name = b->cmd.settings.properties.items[i].name;
-        if (property_is_common(name))
-            continue;
-        uint32_t code =
-            type_check_property(type, name, &map->pairs[i].value, b->fault, sizeof b->fault);
-        if (code != 0)
-            return code;
+    for (uint32_t i = 0; code == 0 && map != NULL && i < map->len; i++) {
+        struct property *p = (struct property *)&b->cmd.settings.properties.items[i];
+
+        if (type_is_member(type->name))
+            code = spell_for_member(b, type, p);
+        if (code == 0 && !property_is_common(p->name) && !is_removal(p, r))
+            code =
+                type_check_property(type, p->name, &map->pairs[i].value, b->fault, sizeof b->fault);
     }
-    return 0;
+    return code;
+}
+
+/* Get the type `name` as the state describes it. A member without a description is its family. */
+static const struct type *kept_type(struct building *b, const char *name)
+{
+    const struct type *kept = member_kept(state_of(b), name, &b->arena);
+
+    return kept != NULL ? kept : type_find(name);
+}
+
+/* Get the newest description of type `name`, and have the state keep it if it is news. */
+static const struct type *newest_type(struct building *b, const char *name, const struct type *kept)
+{
+    const struct type *found =
+        b->found != NULL ? member_read(name, b->found->description, &b->arena) : NULL;
+    size_t len;
+    const uint8_t *data = cluster_type_description(state_of(b), name, &len);
+
+    if (found == NULL && b->found != NULL && kept->family != NULL)
+        build_warn(b, arena_printf(&b->arena,
+                                   "%s cannot be described (%s): its parameters are not checked, "
+                                   "and its own time to stop is not known",
+                                   name, b->found->why));
+    if (found == NULL)
+        return kept;
+    if (len != b->found->description.len || memcmp(data, b->found->description.data, len) != 0)
+        b->cmd.settings.described = b->found->description;
+    return found;
 }
 
 /* Set the property that a shorthand such as "systemd:nginx" stands for. */
@@ -76,24 +141,28 @@ static uint32_t take_shorthand(struct building *b, const struct type *type, cons
 /* Put the type's canonical name into the command. A member of a family keeps its own. */
 static uint32_t take_name(struct building *b, const struct type *type, const char *name)
 {
-    const char *member = type_name_after(type->family, name);
-
-    if (type->family != NULL && (member == NULL || member[0] == '\0')) {
+    if (type->family == NULL)
+        b->cmd.settings.type = type->name;
+    else if (type_is_member(name))
+        b->cmd.settings.type = b->found != NULL ? b->found->name : type_spelling(state_of(b), name);
+    else
+        b->cmd.settings.type = NULL;
+    if (b->cmd.settings.type != NULL)
+        return 0;
+    if (type_is_member(name))
+        snprintf(b->fault, sizeof b->fault, "no node has the resource type \"%.200s\"", name);
+    else
         snprintf(b->fault, sizeof b->fault,
-                 "%s is a family of types: name one of its members, which begin with \"%s\" in "
-                 "`holdfast type list`",
+                 "%s is a family of types: name one of its members, which begin with \"%s\"",
                  type->name, type->family);
-        return ERROR_CLUSTER_RESOURCE_TYPE_NOT_FOUND;
-    }
-    b->cmd.settings.type =
-        member != NULL ? arena_printf(&b->arena, "%s%s", type->family, member) : type->name;
-    return 0;
+    return ERROR_CLUSTER_RESOURCE_TYPE_NOT_FOUND;
 }
 
 /* Add the budget. The call's own properties may have left no room for what was added. */
-static uint32_t finish(struct building *b, const struct type *type, const struct resource *r)
+static uint32_t finish(struct building *b, const struct type *former, const struct type *type,
+                       const struct resource *r)
 {
-    build_budget(b, type, r);
+    build_budget(b, former, type, r);
     if (b->cmd.settings.properties.count <= PROPERTIES_PER_RESOURCE_MAX)
         return 0;
     snprintf(b->fault, sizeof b->fault, "more than %d properties with those that the type adds",
@@ -110,8 +179,7 @@ uint32_t build_by_new_type(struct building *b, const char *name)
         snprintf(b->fault, sizeof b->fault, "there is no resource type \"%.100s\"", name);
         return ERROR_CLUSTER_RESOURCE_TYPE_NOT_FOUND;
     }
-    if (type->driver != NULL &&
-        cluster_level(replica_cluster(b->api->config.replica)) < TYPES_LEVEL) {
+    if (type->driver != NULL && cluster_level(state_of(b)) < TYPES_LEVEL) {
         snprintf(b->fault, sizeof b->fault,
                  "type %s needs functional level %d: `holdfast cluster update-level` once all "
                  "nodes are upgraded",
@@ -119,21 +187,26 @@ uint32_t build_by_new_type(struct building *b, const char *name)
         return ERROR_CLUSTER_INCOMPATIBLE_VERSIONS;
     }
     code = take_name(b, type, name);
-    if (code == 0)
-        code = check_private(b, type);
+    if (code != 0)
+        return code;
+    type = newest_type(b, b->cmd.settings.type, kept_type(b, b->cmd.settings.type));
+    code = check_private(b, type, NULL);
     if (code == 0)
         code = take_shorthand(b, type, name);
-    return code != 0 ? code : finish(b, type, NULL);
+    return code != 0 ? code : finish(b, type, type, NULL);
 }
 
 /* However old this copy of the state is, the type is right, since it never changes. A resource that
  * the copy does not have yet is left to the state machine. */
 uint32_t build_by_present_type(struct building *b)
 {
-    const struct resource *r =
-        cluster_resource_by_name(replica_cluster(b->api->config.replica), b->cmd.name);
-    const struct type *type = r != NULL ? type_find(r->type) : NULL;
-    uint32_t code = type != NULL ? check_private(b, type) : 0;
+    const struct resource *r = cluster_resource_by_name(state_of(b), b->cmd.name);
+    const struct type *former = r != NULL ? kept_type(b, r->type) : NULL, *type;
+    uint32_t code;
 
-    return code != 0 || type == NULL ? code : finish(b, type, r);
+    if (former == NULL)
+        return 0;
+    type = newest_type(b, r->type, former);
+    code = check_private(b, type, r);
+    return code != 0 ? code : finish(b, former, type, r);
 }

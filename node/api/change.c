@@ -13,7 +13,6 @@
 #include "node/api/private.h"
 #include "node/relay.h"
 #include "node/replica.h"
-#include "resources/types/types.h"
 
 /* --------------------------------------------------------------- lent clients */
 
@@ -106,49 +105,15 @@ static void submit(struct building *b, struct rpc_request *r)
     }
 }
 
-/* Get the group whose resources `cmd` takes offline, or NULL. */
-static const struct group *group_to_stop(const struct cluster *c, const struct command *cmd)
-{
-    const struct resource *r;
-
-    switch (cmd->kind) {
-    case COMMAND_GROUP_OFFLINE:
-    case COMMAND_GROUP_MOVE:
-        return cluster_group_by_name(c, cmd->name);
-    case COMMAND_RESOURCE_OFFLINE:
-    case COMMAND_RESOURCE_RESTART:
-        r = cluster_resource_by_name(c, cmd->name);
-        return r != NULL ? r->group : NULL;
-    default:
-        return NULL;
-    }
-}
-
-/* Refuse instructions that a resource of the group cannot read: stopping the resource with these
- * instructions would make it fail. The state machine cannot check this, since it does not know the
- * resource types. So the check may miss a resource that is being created at this moment. */
-static uint32_t check_instructions(struct building *b)
-{
-    const struct command *cmd = &b->cmd;
-    const struct group *g = group_to_stop(replica_cluster(b->api->config.replica), cmd);
-    uint32_t code = 0;
-
-    if (g == NULL || cmd->operate.instructions.data == NULL)
-        return 0;
-    for (unsigned i = 0; i < g->resource_count && code == 0; i++) {
-        const struct type *t = type_find(g->resources[i]->type);
-        if (t != NULL)
-            code =
-                type_check_instructions(t, cmd->operate.instructions.data,
-                                        cmd->operate.instructions.len, b->fault, sizeof b->fault);
-    }
-    return code;
-}
-
 void serve_change(const struct request *r)
 {
+    serve_change_of_type(r, NULL);
+}
+
+void serve_change_of_type(const struct request *r, const struct type_found *found)
+{
     const struct cluster *c = replica_cluster(r->api->config.replica);
-    struct building b = {.api = r->api, .params = r->params};
+    struct building b = {.api = r->api, .params = r->params, .found = found};
     uint32_t code = build_command(&b, r->method);
     value_get_uint(r->params, "client", &b.cmd.client);
     value_get_uint(r->params, "seq", &b.cmd.seq);
@@ -163,7 +128,7 @@ void serve_change(const struct request *r)
         snprintf(b.fault, sizeof b.fault, "%s", why.detail);
     }
     if (code == 0)
-        code = check_instructions(&b);
+        code = build_check_instructions(&b);
     if (code == 0)
         submit(&b, r->rpc);
     else

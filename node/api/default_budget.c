@@ -44,7 +44,7 @@ static void warn_too_short(struct building *b, uint32_t ending_ms, uint32_t budg
     static const struct measure ms = {.unit = UNIT_MS};
     struct arena *a = &b->arena;
 
-    b->warning = arena_printf(
+    const char *text = arena_printf(
         a,
         "%s may take %s to end, but its TerminateBudget is %s: it is killed sooner if its node "
         "loses the lease; %s",
@@ -55,13 +55,15 @@ static void warn_too_short(struct building *b, uint32_t ending_ms, uint32_t budg
                            "`holdfast resource set %s TerminateBudget=%" PRIu32 "` gives it "
                            "that time",
                            b->cmd.name, ending_ms));
+    build_warn(b, text);
 }
 
-void build_budget(struct building *b, const struct type *type, const struct resource *r)
+void build_budget(struct building *b, const struct type *former, const struct type *type,
+                  const struct resource *r)
 {
     struct value before = properties_map(NULL, r, &b->arena);
     struct value after = properties_map(&b->cmd.settings.properties, r, &b->arena);
-    uint32_t before_ms = r != NULL ? type_ending_ms(type, &before) : 0;
+    uint32_t before_ms = r != NULL ? type_ending_ms(former, &before) : 0;
     uint32_t after_ms = type_ending_ms(type, &after);
     uint32_t budget_ms = r != NULL ? r->terminate_budget_ms : 0;
 

@@ -18,6 +18,9 @@ void serve_digest(const struct request *r); /* digest.c */
 void serve_past(const struct request *r);   /* past.c */
 void serve_whatif(const struct request *r); /* whatif.c */
 void serve_logs(const struct request *r);   /* resource_logs.c */
+void serve_type(const struct request *r);   /* typed_calls.c */
+void serve_resource_create(const struct request *r);
+void serve_resource_set(const struct request *r);
 void serve_survey(const struct request *r); /* recover.c */
 void serve_recover(const struct request *r);
 
@@ -35,6 +38,7 @@ void serve_ended(const struct request *r);
 void serve_trouble(const struct request *r);
 void serve_log_end(const struct request *r);
 void serve_agent(const struct request *r);    /* fence.c */
+void serve_peer_type(const struct request *r); /* type_search.c */
 void serve_watchdog(const struct request *r); /* watchdog.c */
 void serve_output(const struct request *r);   /* resource_logs.c */
 

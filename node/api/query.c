@@ -174,15 +174,8 @@ uint32_t answer_why(const struct query *q, const struct view *v, struct sink *s)
 uint32_t answer_types(const struct query *q, const struct view *v, struct sink *s)
 {
     (void)q;
-    (void)v;
-    view_types(s);
+    view_types(v, s);
     return 0;
-}
-
-uint32_t answer_type(const struct query *q, const struct view *v, struct sink *s)
-{
-    (void)v;
-    return view_type(q->name, s) ? 0 : ERROR_CLUSTER_RESOURCE_TYPE_NOT_FOUND;
 }
 
 /* Returns 0 if the request is answered, now or later. */

@@ -22,6 +22,5 @@ uint32_t answer_fences(const struct query *q, const struct view *v, struct sink 
 uint32_t answer_events(const struct query *q, const struct view *v, struct sink *s);
 uint32_t answer_why(const struct query *q, const struct view *v, struct sink *s);
 uint32_t answer_types(const struct query *q, const struct view *v, struct sink *s);
-uint32_t answer_type(const struct query *q, const struct view *v, struct sink *s);
 
 #endif

@@ -126,6 +126,10 @@ const char *view_nowhere_text(const struct candidate *candidates, unsigned count
         if (candidates[i].rule == PLACEMENT_OWNER_NOT_FENCED)
             return phrase_fill("other nodes wait until @ is known to be off", owner, NULL, ret);
     }
+    for (unsigned i = 0; i < count; i++)
+        if (candidates[i].rule == PLACEMENT_TYPE_MISSING)
+            return phrase_fill("no other node can take it, and some lack the type of a resource",
+                               owner, NULL, ret);
     return cause_text(CAUSE_NO_OTHER_NODE, owner, ret);
 }
 

@@ -208,7 +208,7 @@ void view_resource_brief(const struct view *v, const struct resource *r, enum vi
         view_resource_name(r, s);
         return;
     }
-    sink_map(s, 20 + POLICY_PAIRS + 2 * (detail == VIEW_ALL));
+    sink_map(s, 20 + POLICY_PAIRS + 3 * (detail == VIEW_ALL));
     sink_kv_uint(s, "id", r->id);
     sink_kv_str(s, "name", r->name);
     sink_kv_str(s, "group", r->group->name);
@@ -240,6 +240,7 @@ void view_resource_brief(const struct view *v, const struct resource *r, enum vi
     if (detail == VIEW_ALL) {
         view_properties(r, s);
         view_pending(r, s);
+        view_nodes_without(v, "type_missing_on", r->type, s);
     }
 }
 

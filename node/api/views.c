@@ -12,7 +12,6 @@
 #include "node/peers.h"
 #include "node/replica.h"
 #include "node/space.h"
-#include "resources/types/types.h"
 
 #define COUNT(array) ((unsigned)(sizeof(array) / sizeof((array)[0])))
 
@@ -152,7 +151,7 @@ void view_node(const struct view *v, const struct node *n, struct sink *s)
         isolated += waits;
         in_turn += owned && g->rescue_at_ms != 0 && !waits;
     }
-    sink_map(s, 32 + POLICY_PAIRS);
+    sink_map(s, 34 + POLICY_PAIRS);
     sink_kv_uint(s, "id", n->id);
     sink_kv_str(s, "name", n->name);
     sink_kv_str(s, "address", n->address);
@@ -185,6 +184,7 @@ void view_node(const struct view *v, const struct node *n, struct sink *s)
     sink_kv_uint(s, "groups_in_turn", in_turn);
     view_lease(v, n, s);
     view_refused(v, n, s);
+    view_node_types(v, n, s);
     view_node_policy(v, n, s);
 }
 
@@ -427,81 +427,4 @@ void view_why_node(const struct view *v, const struct node *n, struct sink *s)
             view_why_group_is(v, "why", g, &g->why, group_state_name(g->state), s);
             view_why_group_is(v, "placed", g, &g->placement.why, NULL, s);
         }
-}
-
-/* ---------------------------------------------------------------------- types */
-
-/* The meaning of a number: its unit, and the words for some numbers. */
-static void view_measure(const struct measure *m, struct sink *s)
-{
-    uint32_t count = 0;
-
-    for (const struct measure_word *w = m->words; w != NULL && w->word != NULL; w++)
-        count++;
-    sink_kv_str(s, "unit", m->unit != UNIT_NONE ? measure_unit_name(m->unit) : NULL);
-    sink_kv_map(s, "words", count);
-    for (uint32_t i = 0; i < count; i++)
-        sink_kv_uint(s, m->words[i].word, m->words[i].number);
-}
-
-static void view_common_property(const struct common_property *p, struct sink *s)
-{
-    static const char *const kinds[] = {
-        [PROPERTY_SZ] = "SZ", [PROPERTY_DWORD] = "DWORD", [PROPERTY_MULTI_SZ] = "MULTI_SZ"};
-    const struct common_meaning *m = common_meaning(OBJECT_RESOURCE, p->name);
-    char preset[16] = "";
-
-    if (p->type == PROPERTY_DWORD)
-        snprintf(preset, sizeof preset, "%u", p->preset);
-    sink_map(s, 7);
-    sink_kv_str(s, "name", p->name);
-    sink_kv_str(s, "type", kinds[p->type]);
-    sink_kv_str(s, "default", preset);
-    sink_kv_bool(s, "required", false);
-    sink_kv_str(s, "description", m->text);
-    view_measure(&m->measure, s);
-}
-
-static void write_type(const struct type *t, struct sink *s)
-{
-    uint32_t common_count = view_common_count(OBJECT_RESOURCE);
-
-    sink_map(s, 6);
-    sink_kv_str(s, "name", t->name);
-    sink_kv_str(s, "alias", t->alias);
-    sink_kv_array(s, "common", common_count);
-    for (unsigned i = 0; i < common_count; i++)
-        sink_str(s, common_property(OBJECT_RESOURCE, i)->name);
-    sink_kv_array(s, "common_properties", common_count);
-    for (unsigned i = 0; i < common_count; i++)
-        view_common_property(common_property(OBJECT_RESOURCE, i), s);
-    sink_kv_str(s, "description", t->description);
-    sink_kv_array(s, "properties", t->property_count);
-    for (unsigned i = 0; i < t->property_count; i++) {
-        const struct type_property *p = &t->properties[i];
-        sink_map(s, 7);
-        sink_kv_str(s, "name", p->name);
-        sink_kv_str(s, "type", type_property_kind_name(p->kind));
-        sink_kv_str(s, "default", p->default_text);
-        sink_kv_bool(s, "required", p->required);
-        sink_kv_str(s, "description", p->description);
-        view_measure(&p->measure, s);
-    }
-}
-
-void view_types(struct sink *s)
-{
-    sink_array(s, type_count());
-    for (unsigned i = 0; i < type_count(); i++)
-        write_type(type_at(i), s);
-}
-
-bool view_type(const char *name, struct sink *s)
-{
-    const struct type *t = type_find(name);
-
-    if (t == NULL)
-        return false;
-    write_type(t, s);
-    return true;
 }

@@ -14,6 +14,7 @@ struct marks;
 struct peers;
 struct replica;
 struct exposure;
+struct type;
 
 /* Sources of a view. If the view shows another time, the members that describe the present are
  * NULL. view_whatif_event(), which shows a copy of the state, uses only `cluster`. */
@@ -83,8 +84,8 @@ void view_status(const struct view *v, struct sink *s);
  * up: it has never been up, or it was evicted and votes only until other nodes can. `down` marks
  * further nodes to treat as down, one bit per node in the order of cluster_next_node(). */
 void view_count_voters(const struct view *v, uint64_t down, unsigned *ret_all, unsigned *ret_up);
-void view_types(struct sink *s);
-/* Returns false, and writes nothing, if there is no such type. */
-bool view_type(const char *name, struct sink *s);
+/* Write the built-in types, and in brief the members of families that any node has. */
+void view_types(const struct view *v, struct sink *s);
+void view_type(const struct view *v, const struct type *t, struct sink *s);
 
 #endif

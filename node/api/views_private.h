@@ -1,5 +1,5 @@
-/* Shared by the files of the views only: views.c (nodes, status, types), view_group.c (groups and
- * operations), view_resource.c, view_event.c, view_copy.c, view_fence.c, view_parts.c (what
+/* Shared by the files of the views only: views.c (nodes, status), view_type.c, view_group.c (groups
+ * and operations), view_resource.c, view_event.c, view_copy.c, view_fence.c, view_parts.c (what
  * they have in common). */
 #ifndef HOLDFAST_NODE_API_VIEWS_PRIVATE_H
 #define HOLDFAST_NODE_API_VIEWS_PRIVATE_H
@@ -16,6 +16,10 @@ static inline const char *view_node_name(const struct view *v, uint32_t id)
 void view_property(const struct property *p, bool is_signed, struct sink *s);
 uint32_t view_common_count(enum object_kind object);
 void view_commons(enum object_kind object, const void *of, struct sink *s);
+/* view_type.c. Write "types" and "types_missing" of a node; write the nodes that have said that
+ * they lack `type`. */
+void view_node_types(const struct view *v, const struct node *n, struct sink *s);
+void view_nodes_without(const struct view *v, const char *key, const char *type, struct sink *s);
 /* Write `key`: {index, stamp_ms, command, cause, cause_text}; nil if there is no reason. `node` is
  * the name of the node that the cause is about. */
 void view_why(const char *key, const struct why *why, const char *node, struct sink *s);

@@ -52,6 +52,14 @@ const struct type *type_find(const char *name)
     return NULL;
 }
 
+bool type_is_member(const char *name)
+{
+    const struct type *t = type_find(name);
+    const char *member = t != NULL ? type_name_after(t->family, name) : NULL;
+
+    return member != NULL && member[0] != '\0';
+}
+
 const char *type_property_kind_name(enum type_property_kind kind)
 {
     switch (kind) {
@@ -75,6 +83,11 @@ const struct type_property *type_find_property(const struct type *t, const char 
 }
 
 /* -------------------------------------------------------------- instructions */
+
+bool type_takes_instruction(const struct type *t)
+{
+    return t->instruction_max > 0 || t->instruction_is_text || t->instruction.words != NULL;
+}
 
 uint32_t type_find_instruction(const struct type *t, const uint8_t *list, size_t len,
                                struct proplist_property *ret)
@@ -108,7 +121,8 @@ uint32_t type_check_instructions(const struct type *t, const uint8_t *list, size
     uint32_t rc = type_find_instruction(t, list, len, &found);
 
     message[0] = '\0';
-    if (rc == ERROR_FILE_NOT_FOUND || (rc == 0 && instruction_fits(t, &found)))
+    if (rc == ERROR_FILE_NOT_FOUND ||
+        (rc == 0 && (!type_takes_instruction(t) || instruction_fits(t, &found))))
         return 0;
     if (rc != 0)
         snprintf(message, size, "the instructions are not a property list");

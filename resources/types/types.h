@@ -48,6 +48,9 @@ struct type {
     /* The type is a family: each name that begins with this text, such as "ocf:", is one of its
      * members, and may have more properties than the family. NULL: it is no family. */
     const char *family;
+    /* Get the folder below which a family's members are installed. Nodes list the members again
+     * when a file comes or goes there. */
+    const char *(*members_folder)(void);
     /* A type may be given as this text and a value for `shorthand_property`, as in
      * "systemd:nginx". NULL: it has no such shorthand. */
     const char *shorthand, *shorthand_property;
@@ -69,6 +72,8 @@ const struct type *type_find(const char *name);
 /* Get what follows `prefix`, a type's `family` or `shorthand`, in `name`. NULL if `prefix` is NULL,
  * or `name` does not begin with it. */
 const char *type_name_after(const char *prefix, const char *name);
+/* Return whether `name` has the form of a member of some family. */
+bool type_is_member(const char *name);
 /* Get how long a resource of type `t` with these properties takes to end after the lease. */
 uint32_t type_ending_ms(const struct type *t, const struct value *properties);
 
@@ -99,6 +104,8 @@ uint32_t type_check_properties(const struct type *t, const struct value *propert
 uint32_t type_check_required(const struct type *t, const struct value *properties, char *message,
                              size_t size);
 
+/* Return whether the type has any instruction. */
+bool type_takes_instruction(const struct type *t);
 /* Find the instruction that is named after `t` (its name, or else its alias). Returns 0;
  * ERROR_FILE_NOT_FOUND if there is none; or another code if the list cannot be read. *ret borrows
  * from the list. */

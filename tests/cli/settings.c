@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "cli/properties.h"
+#include "resources/types/types.h"
 #include "tests/cli/fake.h"
 
 static void expect_setting(const char *text, const char *name, enum setting_kind kind,
@@ -213,7 +214,7 @@ Test(settings, every_number_can_be_set_as_it_is_shown)
 
     for (size_t n = 0; n < sizeof nouns / sizeof nouns[0]; n++)
         for (size_t t = 0; t < sizeof types / sizeof types[0]; t++)
-            for (unsigned i = 0; property_at(nouns[n], types[t], i, &info); i++)
+            for (unsigned i = 0; property_at(nouns[n], type_find(types[t]), i, &info); i++)
                 for (uint64_t number = info.min; number <= UINT32_MAX; number = 3 * number + 1) {
                     const char *shown = measure_text(&a, &info.measure, (int64_t)number);
                     int64_t read = -1;

@@ -381,7 +381,7 @@ Test(show, a_type_has_its_own_properties_and_the_common_ones)
     struct run r = RUN(f, "type", "show", "process");
 
     expect_line(r.out, "  StopTimeout  DWORD  10000 ms (10 s)  TIME    milliseconds that it has");
-    expect_line(r.out, "  Newer        SZ     z                -       what is new\n");
+    expect_line(r.out, "  Newer        SZ     z                TEXT    what is new\n");
     expect_line(r.out, "  StopCommand  SZ     -                TEXT    run to stop it, and after a "
                        "failure to undo what is left of it; ");
     expect_line(r.out, "  RestartAction  DWORD  2 (failover)  none|restart|failover  what is done");

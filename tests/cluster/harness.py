@@ -52,7 +52,7 @@ def changes_nothing(cluster, action):
     client = Client(cluster)
 
     def own_lives():
-        keys = ("name", "state", "incarnation", "since_ms", "lapse", "log", "disk_low")
+        keys = ("name", "state", "incarnation", "since_ms", "lapse", "log", "disk_low", "types")
         return [[n[k] for k in keys] for n in client.ask("node.list")]
 
     with contextlib.closing(client):

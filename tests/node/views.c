@@ -6,6 +6,7 @@
 
 #include "base/value.h"
 #include "net/msgpack.h"
+#include "resources/types/types.h"
 
 struct stage {
     struct cluster *cluster;
@@ -322,7 +323,7 @@ Test(views, a_type_says_what_its_numbers_mean)
     uint32_t number = 0;
 
     stage_setup(&t);
-    cr_assert(view_type("process", &t.to.sink));
+    view_type(&t.view, type_find("process"), &t.to.sink);
     v = written(&t);
     common = value_get_array(v, "common_properties");
     cr_assert_eq(common->len, value_get_array(v, "common")->len);

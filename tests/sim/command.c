@@ -187,6 +187,8 @@ uint32_t command_node(const struct command *cmd)
         return cmd->node_up.node;
     case COMMAND_NODE_LIFE:
         return cmd->node_life.node;
+    case COMMAND_NODE_TYPES:
+        return cmd->node_types.node;
     case COMMAND_NODE_DOWN:
         return cmd->node_down.node;
     case COMMAND_NODE_LEAVING:

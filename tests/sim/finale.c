@@ -61,6 +61,11 @@ static const char *unrest_of(const struct cluster *c)
             snprintf(text, sizeof text, "node %s is %s", n->name, n->leaving ? "leaving" : "down");
             return text;
         }
+    for (const struct node *n = cluster_next_node(c, NULL); n != NULL; n = cluster_next_node(c, n))
+        if (sim.profile.typed != 0 && (n->types == NULL || !node_has_type(n, "Dummy"))) {
+            snprintf(text, sizeof text, "node %s has not said that it has the type", n->name);
+            return text;
+        }
     for (const struct group *g = cluster_next_group(c, NULL); g != NULL;
          g = cluster_next_group(c, g)) {
         /* What waits for room or for a node may do so until somebody cancels it. */

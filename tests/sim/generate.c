@@ -24,6 +24,7 @@ enum feature {
     FEATURE_MOMENTS,
     FEATURE_SILENT,
     FEATURE_OUTCOMES,
+    FEATURE_TYPED,
     FEATURES
 };
 
@@ -39,6 +40,7 @@ static struct {
     [FEATURE_UNDATED] = {"undated", 300, true},     [FEATURE_PAIR] = {"pair", 100, true},
     [FEATURE_KILLS] = {"kills", 250, true},         [FEATURE_BACKLOG] = {"backlog", 100, true},
     [FEATURE_MOMENTS] = {"moments", 150, true},     [FEATURE_SILENT] = {"silent", 80, true},
+    [FEATURE_TYPED] = {"typed", 300, true},
 };
 
 bool feature_switch_on(const char *name)
@@ -126,6 +128,7 @@ void profile_choose(struct profile *s, uint64_t seed)
     s->watchdog_s = rng_chance(&r, 250) ? 1 + (unsigned)rng_below(&r, 3) : 0;
     s->late = has_feature(seed, FEATURE_LATE);
     s->held = has_feature(seed, FEATURE_HELD);
+    s->typed = has_feature(seed, FEATURE_TYPED);
     s->undated = has_feature(seed, FEATURE_UNDATED);
     /* Below that level only a stopped cluster can change it. */
     s->retimed = has_feature(seed, FEATURE_RETIMED) && s->level >= LIFE_FACTS_LEVEL;
@@ -453,6 +456,22 @@ static void plan_kills(struct schedule *to, uint64_t seed, const struct profile 
     }
 }
 
+/* The type of the resources is removed from machines, and installed again. */
+static void plan_types(struct schedule *to, uint64_t seed, const struct profile *s, uint64_t at)
+{
+    struct rng r;
+
+    rng_seed(&r, seed, 46);
+    if (s->typed == 0)
+        return;
+    uint64_t gap = rng_range(&r, 1000, 12000);
+    for (; at < DURATION_MS; at += rng_range(&r, 1, 2 * gap)) {
+        unsigned n = some_node(&r, s);
+        schedule_add(to, at, "lose-type n%u", n);
+        schedule_add(to, later(&r, at, 100, 20000), "gain-type n%u", n);
+    }
+}
+
 /* All nodes go and come back, so that the next leader finds much in its log. Meanwhile clients call
  * and read through every node, and one follows slowly. */
 static void plan_backlogs(struct schedule *to, uint64_t seed, const struct profile *s, uint64_t at)
@@ -729,6 +748,7 @@ void schedule_generate(struct schedule *to, uint64_t seed, const struct profile 
     plan_restores(to, seed, s, ready);
     plan_images(to, seed, s, ready);
     plan_kills(to, seed, s, ready);
+    plan_types(to, seed, s, ready);
     plan_backlogs(to, seed, s, ready);
     plan_moments(to, seed, s, ready);
     plan_silent_leaders(to, seed, s);

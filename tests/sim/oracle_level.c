@@ -45,6 +45,9 @@ static void judge_raise(const struct cluster *c)
 
 void oracle_judge_level(const struct cluster *c, const struct command *cmd, uint32_t code)
 {
+    if (cmd->kind == COMMAND_NODE_TYPES && cluster_level(c) < TYPES_LEVEL)
+        fail("[%" PRIu64 "] a node says its types at functional level %u", cluster_index(c),
+             cluster_level(c));
     if (cluster_level(c) < level)
         fail("[%" PRIu64 "] the functional level went from %u to %u", cluster_index(c), level,
              cluster_level(c));

@@ -89,6 +89,7 @@ static const struct {
     NUMBER(moments),
     NUMBER(stays),
     NUMBER(ends),
+    NUMBER(typed),
 };
 #undef NUMBER
 enum { NUMBERS = sizeof numbers / sizeof numbers[0] };
@@ -144,6 +145,7 @@ bool schedule_read(struct schedule *s, FILE *from)
             s->profile.backlog_us = 0;
             s->profile.moments = 0;
             s->profile.stays = s->profile.ends = 0;
+            s->profile.typed = 0;
             continue;
         }
         if (sscanf(line, "profile %31s %u", name, &value) == 2) {

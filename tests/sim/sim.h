@@ -107,6 +107,7 @@ struct machine {
     bool stopping;        /* Stopped by order; stays so until machine_on(). */
     uint64_t daemon_since_ns;
     struct event *restart;
+    bool lacks_type;    /* The type of the resources is not installed. */
     bool starts_thawed; /* The daemon, when it is thawed. */
     struct {
         unsigned timeout_s;
@@ -150,6 +151,7 @@ struct profile {
     unsigned moments;    /* 1: leaders fail at the worst moment (moment.c). */
     /* Per mille: stops at which a resource stays online; lives that end by themselves. */
     unsigned stays, ends;
+    unsigned typed;      /* 1: nodes say which types they have (installed.c). */
 };
 
 struct sim {

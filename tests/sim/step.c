@@ -399,6 +399,14 @@ static void verb_poison(const struct words *w)
         truth_poison(w->word[1], m->id, strcmp(w->word[0], "poison") == 0);
 }
 
+static void verb_type(const struct words *w)
+{
+    struct machine *m = who(w, 1);
+
+    if (m != NULL)
+        m->lacks_type = strcmp(w->word[0], "lose-type") == 0;
+}
+
 static void verb_fail(const struct words *w)
 {
     truth_fail(w->word[1]);
@@ -471,6 +479,8 @@ static const struct {
     {"transfer", verb_transfer, 2, true},
     {"poison", verb_poison, 3, false},
     {"cure", verb_poison, 3, false},
+    {"gain-type", verb_type, 2, false},
+    {"lose-type", verb_type, 2, false},
     {"fail", verb_fail, 2, false},
     {"lock", verb_lock, 2, false},
     {"unlock", verb_lock, 2, false},
@@ -530,6 +540,7 @@ void faults_end(void)
         thaw_daemon(m);
         machine_thaw(m);
         m->level = LEVEL_MAX;
+        m->lacks_type = false;
         m->timing = sim.machines[1].timing;
         recover_return(m);
     }

@@ -8,6 +8,7 @@
 
 #include "base/text.h"
 #include "resources/types/ocf/files.h"
+#include "resources/types/types.h"
 
 #define FAMILY "ocf:"
 
@@ -15,9 +16,7 @@ enum { PART_BYTES_MAX = 120 }; /* Two parts and the family fit into NAME_BYTES_M
 
 const char *agent_root(void)
 {
-    const char *root = getenv("OCF_ROOT");
-
-    return root != NULL && root[0] != '\0' ? root : "/usr/lib/ocf";
+    return type_find(FAMILY)->members_folder();
 }
 
 /* Return whether `part` may name a provider or an agent. It has no slash, and is not "..". */

@@ -1,5 +1,7 @@
 /* Describes the family of OCF agents. A member has its agent's parameters, too, and the agent's
  * time-outs as defaults (describe.c). */
+#include <stdlib.h>
+
 #include "resources/types/describe.h"
 #include "resources/types/ocf/role.h"
 
@@ -29,6 +31,13 @@ static uint32_t ending_ms_for(const struct type *t, const struct value *set)
     return type_get_dword(t, set, "StopTimeout");
 }
 
+static const char *members_folder(void)
+{
+    const char *root = getenv("OCF_ROOT");
+
+    return root != NULL && root[0] != '\0' ? root : "/usr/lib/ocf";
+}
+
 const struct type ocf_type = {
     .name = "OCF Agent",
     .alias = "ocf",
@@ -39,6 +48,7 @@ const struct type ocf_type = {
     .property_count = COUNT(properties),
     .driver = "ocf",
     .family = "ocf:",
+    .members_folder = members_folder,
     .ending_ms = 20000,
     .ending_ms_for = ending_ms_for,
 };

@@ -1,0 +1,186 @@
+/* Serves the calls that may need the description of a type first: type.get, resource.create and
+ * resource.set. For the built-in types they wait for nothing. */
+#include <assert.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "base/error.h"
+#include "base/memory.h"
+#include "net/msgpack.h"
+#include "node/api/build.h"
+#include "node/api/handlers.h"
+#include "node/api/private.h"
+#include "node/api/type_search.h"
+#include "node/relay.h"
+#include "node/replica.h"
+#include "resources/types/types.h"
+
+enum { CATCH_UP_MS = 2000 };
+
+/* A call that waits. */
+struct held {
+    struct request request; /* Without `caller`; `params` are in `arena`. */
+    struct arena arena;
+};
+
+static struct held *hold(const struct request *r)
+{
+    struct held *h = xcalloc(1, sizeof *h);
+    struct bytes copy = BYTES_INIT;
+    struct msgpack_sink m;
+
+    h->request = (struct request){.api = r->api, .method = r->method, .rpc = r->rpc};
+    msgpack_sink_init(&m, &copy);
+    sink_value(&m.sink, r->params);
+    uint32_t code = msgpack_read(copy.data, copy.len, &h->arena, &h->request.params);
+    assert(code == 0);
+    bytes_release(&copy);
+    return h;
+}
+
+static void held_free(struct held *h)
+{
+    arena_release(&h->arena);
+    free(h);
+}
+
+static const char *text_in(const struct request *r, const char *key)
+{
+    return value_get(r->params, key)->str; /* The table requires it. */
+}
+
+static const struct cluster *state_of(const struct request *r)
+{
+    return replica_cluster(r->api->config.replica);
+}
+
+/* A call has time left for its change, however long the search takes. */
+static unsigned search_ms(const struct request *r)
+{
+    return api_timeout(r->params) / 2;
+}
+
+/* ---------------------------------------------------------------------- type.get */
+
+static void reply_type(const struct request *r, const struct type *t)
+{
+    struct view v = api_view(r->api, replica_cluster(r->api->config.replica));
+    struct bytes result = BYTES_INIT;
+    struct msgpack_sink m;
+
+    msgpack_sink_init(&m, &result);
+    view_type(&v, t, &m.sink);
+    rpc_reply(r->rpc, &result);
+    bytes_release(&result);
+}
+
+static void reply_no_type(const struct request *r)
+{
+    char text[NAME_BYTES_MAX + 100];
+
+    snprintf(text, sizeof text, "%s: %s", error_text(ERROR_CLUSTER_RESOURCE_TYPE_NOT_FOUND),
+             text_in(r, "name"));
+    rpc_reply_error(r->rpc, ERROR_CLUSTER_RESOURCE_TYPE_NOT_FOUND, text);
+}
+
+static void on_found_to_show(const struct type_found *found, void *data)
+{
+    struct held *h = data;
+    const struct type *t =
+        found->name != NULL ? member_read(found->name, found->description, &h->arena) : NULL;
+
+    if (t != NULL)
+        reply_type(&h->request, t);
+    else if (found->name == NULL)
+        reply_no_type(&h->request);
+    else
+        rpc_reply_error(
+            h->request.rpc, ERROR_CLUSTER_RESTYPE_NOT_SUPPORTED,
+            arena_printf(&h->arena, "%s cannot be described: %s", found->name, found->why));
+    held_free(h);
+}
+
+/* With `stale`, run no driver: a member that is not in use is then shown as its family. */
+void serve_type(const struct request *r)
+{
+    const char *name = text_in(r, "name"), *spelling = type_spelling(state_of(r), name);
+    const struct type *t = type_find(name);
+    struct arena a = {0};
+    const struct type *kept = spelling != NULL ? member_kept(state_of(r), spelling, &a) : NULL;
+
+    if (t == NULL)
+        reply_no_type(r);
+    else if (kept != NULL)
+        reply_type(r, kept);
+    else if (!type_is_member(name) || value_is_true(r->params, "stale"))
+        reply_type(r, t);
+    else
+        type_search(r->api, name, search_ms(r), on_found_to_show, hold(r));
+    arena_release(&a);
+}
+
+/* ------------------------------------------------ resource.create, resource.set */
+
+static void on_found_to_change(const struct type_found *found, void *data)
+{
+    struct held *h = data;
+
+    if (h->request.api->closing)
+        rpc_reply_error(h->request.rpc, ERROR_CLUSTER_NODE_SHUTTING_DOWN, NULL);
+    else
+        serve_change_of_type(&h->request, found);
+    held_free(h);
+}
+
+/* Fetch the description each time: the agent may have been upgraded since the last resource. */
+void serve_resource_create(const struct request *r)
+{
+    if (type_is_member(text_in(r, "type")) && cluster_level(state_of(r)) >= TYPES_LEVEL)
+        type_search(r->api, text_in(r, "type"), search_ms(r), on_found_to_change, hold(r));
+    else
+        serve_change(r);
+}
+
+/* Return whether the kept description of `type` knows all properties that the call sets. */
+static bool is_described_enough(struct held *h, const char *type)
+{
+    const struct type *t = member_kept(state_of(&h->request), type, &h->arena);
+    const struct value *map = value_get_map(h->request.params, "properties");
+
+    for (uint32_t i = 0; map != NULL && i < map->len; i++) {
+        const struct value *key = &map->pairs[i].key;
+
+        if (key->type == VALUE_STR && !property_is_common(key->str) &&
+            (t == NULL || type_find_property(t, key->str) == NULL))
+            return false;
+    }
+    return true;
+}
+
+/* Go on even if this copy could not catch up: the change itself tells the caller what is wrong. */
+static void on_caught_up(uint32_t code, void *data)
+{
+    struct held *h = data;
+    const struct request *r = &h->request;
+    const struct resource *of = cluster_resource_by_name(state_of(r), text_in(r, "name"));
+
+    if (code == 0 && !r->api->closing && of != NULL && type_is_member(of->type) &&
+        !is_described_enough(h, of->type))
+        type_search(r->api, of->type, search_ms(r), on_found_to_change, h);
+    else
+        on_found_to_change(NULL, h);
+}
+
+/* The budget of a resource with a driver follows from its present properties (default_budget.c), so
+ * this copy must have the changes that were made through other nodes. */
+void serve_resource_set(const struct request *r)
+{
+    const struct resource *of = cluster_resource_by_name(state_of(r), text_in(r, "name"));
+    const struct type *t = of != NULL ? type_find(of->type) : NULL;
+
+    if (cluster_level(state_of(r)) < TYPES_LEVEL || (t != NULL && t->driver == NULL))
+        serve_change(r);
+    else
+        relay_read(r->api->config.relay, search_ms(r) < CATCH_UP_MS ? search_ms(r) : CATCH_UP_MS,
+                   on_caught_up, hold(r));
+}

@@ -1,0 +1,28 @@
+/* Tells the cluster which resource types this node has (COMMAND_NODE_TYPES), whenever the state
+ * says otherwise than node/installed.h. So a restart adds nothing to the log, and a command that
+ * was lost or overtaken is made good. Loop thread. */
+#ifndef HOLDFAST_NODE_CATALOG_H
+#define HOLDFAST_NODE_CATALOG_H
+
+#include <stdint.h>
+#include <uv.h>
+
+struct catalog;
+struct installed;
+struct relay;
+struct replica;
+
+struct catalog *catalog_open(uv_loop_t *loop, struct replica *replica, struct relay *relay,
+                             uint32_t self);
+void catalog_close(struct catalog *c);
+void catalog_free(struct catalog *c); /* Once the loop has run. */
+
+struct installed *catalog_installed(const struct catalog *c);
+/* Call this when commands were applied, or this node's incarnation has changed. `incarnation` is 0
+ * while the node has none. */
+void catalog_on_state(struct catalog *c, uint64_t incarnation);
+/* Look for types now. `done` is called exactly once, when the cluster knows what was found or
+ * cannot be told it; maybe before this returns. */
+void catalog_refresh(struct catalog *c, void (*done)(void *data), void *data);
+
+#endif
