@@ -5,12 +5,11 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/bytes.h"
-#include "cli/properties.h"
+#include "tests/cli/docs.h"
 
 #define PAGE "docs/properties.md"
 
-static const char *read_page(struct arena *a, const char *path)
+const char *docs_read(struct arena *a, const char *path)
 {
     FILE *f = fopen(path, "r");
     char *text = arena_alloc(a, 1 << 20);
@@ -21,8 +20,7 @@ static const char *read_page(struct arena *a, const char *path)
     return text;
 }
 
-/* "0 `none`, 1 `restart`", and what other numbers it may be. */
-static const char *numbers(struct arena *a, const struct property_info *info)
+const char *docs_numbers(struct arena *a, const struct property_info *info)
 {
     static const char *const units[] = {[UNIT_NONE] = "a number",
                                         [UNIT_MS] = "ms",
@@ -45,6 +43,19 @@ static const char *numbers(struct arena *a, const struct property_info *info)
                         units[info->measure.unit], range);
 }
 
+void docs_expect(struct arena *a, const char *path, const struct bytes *page)
+{
+    const char *text = arena_strndup(a, (const char *)page->data, page->len);
+
+    if (getenv("ACCEPT") != NULL) {
+        FILE *f = fopen(path, "w");
+        cr_assert_not_null(f);
+        cr_assert_eq(fwrite(page->data, 1, page->len, f), page->len);
+        cr_assert_eq(fclose(f), 0);
+    }
+    cr_expect_str_eq(docs_read(a, path), text, "`make unit-cli ACCEPT=1` writes %s", path);
+}
+
 static void add_table(struct arena *a, struct bytes *page, const char *noun, const char *title)
 {
     static const char *const kinds[] = {[SETTING_SZ] = "text", [SETTING_MULTI_SZ] = "a list"};
@@ -55,7 +66,7 @@ static void add_table(struct arena *a, struct bytes *page, const char *noun, con
     for (unsigned i = 0; property_at(noun, NULL, i, &info); i++) {
         bool number = info.kind == SETTING_DWORD;
         bytes_printf(page, "| %s | %s | %s | %s |\n", info.name, info.description,
-                     number ? numbers(a, &info) : kinds[info.kind],
+                     number ? docs_numbers(a, &info) : kinds[info.kind],
                      number ? property_preset(a, &info) : "");
     }
 }
@@ -64,7 +75,7 @@ Test(docs, have_the_properties_as_they_are)
 {
     struct bytes page = BYTES_INIT;
     struct arena a = {0};
-    const char *old = read_page(&a, PAGE);
+    const char *old = docs_read(&a, PAGE);
 
     cr_assert_not_null(strstr(old, "\n## "));
     bytes_append(&page, old, (size_t)(strstr(old, "\n## ") - old));
@@ -72,14 +83,7 @@ Test(docs, have_the_properties_as_they_are)
     add_table(&a, &page, "node", "Of a node");
     add_table(&a, &page, "group", "Of a group");
     add_table(&a, &page, "resource", "Of a resource");
-    if (getenv("ACCEPT") != NULL) {
-        FILE *f = fopen(PAGE, "w");
-        cr_assert_not_null(f);
-        cr_assert_eq(fwrite(page.data, 1, page.len, f), page.len);
-        cr_assert_eq(fclose(f), 0);
-    }
-    cr_expect_str_eq(read_page(&a, PAGE), arena_strndup(&a, (const char *)page.data, page.len),
-                     "`make unit-cli ACCEPT=1` writes " PAGE);
+    docs_expect(&a, PAGE, &page);
     bytes_release(&page);
     arena_release(&a);
 }
