@@ -173,6 +173,16 @@ void holds_drop(int fd, enum hold_kind kind)
             slot_clear(fd, i);
 }
 
+void holds_drop_one(int fd, const struct hold *hold)
+{
+    struct hold table[HOLDS_MAX];
+
+    table_read(fd, table);
+    for (unsigned i = 0; i < HOLDS_MAX; i++)
+        if (hold_equal(&table[i], hold))
+            slot_clear(fd, i);
+}
+
 bool holds_find(int fd, enum hold_kind kind, struct hold *ret)
 {
     struct hold table[HOLDS_MAX];

@@ -83,6 +83,7 @@ char **holds_left(const char *dir);
 bool holds_take(int fd, const struct hold *hold);
 /* Remove all holds of a kind, because their things are gone. */
 void holds_drop(int fd, enum hold_kind kind);
+void holds_drop_one(int fd, const struct hold *hold);
 /* Get the first hold of a kind; false if there is none. `ret` may be NULL. */
 bool holds_find(int fd, enum hold_kind kind, struct hold *ret);
 bool holds_are_empty(int fd);

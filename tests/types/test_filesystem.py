@@ -269,6 +269,10 @@ def test_an_image_file(node):
         assert "taken over" in mount.do("online", "Online")
         assert mount.sh('cat "$D/file"') == "kept"
         mount.do("offline", "Offline")
+        # For these options mount(8) attaches a loop device of its own.
+        node.holdfast("resource", "set", mount.name, "Options=sizelimit=16M")
+        said = mount.do("online", "Failed")
+        assert not mount.is_mounted() and "another device" in said
         wait_for(lambda: not node.sh("grep -lx /tmp/image /sys/block/*/loop/backing_file || :"),
                  "the image is detached")
     finally:

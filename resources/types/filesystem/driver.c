@@ -6,7 +6,10 @@
  * it are gone.
  *
  * Invariant: a hold is taken only on a device that is unused, or mounted at Directory and nowhere
- * else. So ending it never shuts down or unmounts a file system that was somebody else's. */
+ * else. So ending it never shuts down or unmounts a file system that was somebody else's.
+ *
+ * mount(8) may put another device at Directory than the held one: a loop device of its own, or that
+ * of a helper. So a second hold, on the bare path, stands until the mount was seen to be right. */
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
@@ -236,6 +239,35 @@ static bool becomes_free(uint32_t ms)
     return true;
 }
 
+static struct hold path_hold(void)
+{
+    struct hold bare;
+
+    hold_mount_init(&bare, hold.path, NULL, 0);
+    return bare;
+}
+
+static enum driver_outcome mount_device(struct driver *d, const struct source *s, const char *point)
+{
+    const struct hold bare = path_hold();
+    enum driver_outcome outcome = mounting_fsck(d, s);
+    struct mount_table mounts;
+
+    if (outcome != DRIVER_DONE)
+        return outcome;
+    if (!holds_take(d->holds, &bare))
+        return driver_fail(error_from_errno(errno), "cannot note its hold: %s", strerror(errno));
+    if ((outcome = mounting_mount(d, s, point)) != DRIVER_DONE)
+        return outcome;
+    if (mount_table_read(AT_FDCWD, "/proc/self/mountinfo", &d->call, &mounts) &&
+        mount_table_at(&mounts, point) != NULL && mount_table_find(&mounts, &hold) == NULL)
+        return driver_say(DRIVER_NOWHERE, ERROR_CLUSTER_RESOURCE_CONFIGURATION_ERROR,
+                          "mount has put another device than %s at %s: correct Type, or leave "
+                          "options such as offset and sizelimit out",
+                          s->name, point);
+    return DRIVER_DONE;
+}
+
 static enum driver_outcome mount_anew(struct driver *d, struct source *s, const char *point)
 {
     enum driver_outcome outcome = describe_hold(s, point);
@@ -249,9 +281,9 @@ static enum driver_outcome mount_anew(struct driver *d, struct source *s, const 
         outcome = source_probe(d, s);
     if (outcome == DRIVER_DONE)
         outcome = take_hold(d, s, point);
-    if (outcome == DRIVER_DONE && s->device != 0)
-        outcome = mounting_fsck(d, s);
-    return outcome == DRIVER_DONE ? mounting_mount(d, s, point) : outcome;
+    if (outcome != DRIVER_DONE)
+        return outcome;
+    return s->device != 0 ? mount_device(d, s, point) : mounting_mount(d, s, point);
 }
 
 static enum driver_outcome take_over(struct driver *d, struct source *s,
@@ -287,7 +319,7 @@ static void wait_for_former(struct driver *d)
     }
     /* An image gets another loop device now, and find() must not come upon the old hold. */
     if (!mounted && (hold.mount.flags & HOLD_MOUNT_LOOP) != 0)
-        holds_drop(d->holds, HOLD_MOUNT);
+        holds_drop_one(d->holds, &hold);
 }
 
 /* Return whether the resource's device is in a use that its guardian will not end. */
@@ -334,6 +366,9 @@ static enum driver_outcome start(struct driver *d)
         close(s.loop);
     if (outcome != DRIVER_DONE || (outcome = begin_watching(d)) != DRIVER_DONE)
         return outcome;
+    const struct hold bare = path_hold();
+    if (s.device != 0)
+        holds_drop_one(d->holds, &bare);
     return driver_say(DRIVER_DONE, 0, "%s%s at %s", found != NULL ? "taken over: " : "", s.name,
                       point);
 }
