@@ -212,6 +212,19 @@ def test_a_unit_without_processes_is_undone_before_it_counts_as_ended(node):
     u.wait("Failed")
 
 
+def test_a_unit_whose_file_was_deleted_is_not_stopped_without_its_stop_command(node):
+    u = Unit(node, ONESHOT, "TerminateBudget=5s")
+    u.online()
+    u.sh("mv /etc/systemd/system/NAME.service /tmp; systemctl daemon-reload")
+    u.sh("holdfast resource offline NAME")
+    wait_for(lambda: u.sh("holdfast resource logs NAME").count("lost its ExecStop") >= 2 or
+             node.ask("resource", "show", u.name)["state"] == "Offline", "it insists")
+    assert node.ask("resource", "show", u.name)["state"] not in ("Failed", "Offline")
+    u.sh("mv /tmp/NAME.service /etc/systemd/system; systemctl daemon-reload")
+    u.wait("Failed")
+    assert not u.file("up").exists()
+
+
 @pytest.mark.parametrize("text, given, reason", [
     (PLAIN, "NAME-missing", "has no unit"),
     (PLAIN, "NAME@", "correct ServiceName"),

@@ -312,12 +312,21 @@ static int stop(struct driver *d, struct service *s)
 }
 
 /* Stop a unit that has a HOLD_UNDO. systemd cannot repeat an ExecStop that has failed, so then the
- * hold stays until an administrator has cleaned up and reset the unit. */
+ * hold stays until an administrator has cleaned up and reset the unit. A unit whose file is gone
+ * would be stopped without its ExecStop. */
 static enum driver_outcome undo(struct driver *d)
 {
     struct service s;
-    int rc = stop(d, &s);
+    int rc = read_unit(d, &s);
 
+    if (rc == 0 && service_is_up(&s) && !s.has_stop_command) {
+        snprintf(manager.error, sizeof manager.error,
+                 "%.80s has lost its ExecStop: restore its file and run `systemctl daemon-reload`, "
+                 "or undo its start by hand and run `systemctl stop`",
+                 s.id);
+        return driver_fail(ERROR_RESOURCE_FAILED, "%s", manager.error);
+    }
+    rc = rc < 0 ? rc : stop(d, &s);
     if (rc < 0)
         return fail_call(d, rc, "stop");
     if (strcmp(s.type, "oneshot") == 0 && strcmp(s.active_state, "failed") == 0 &&
