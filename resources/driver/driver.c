@@ -15,7 +15,7 @@
 #include "net/msgpack.h"
 #include "resources/run/guardian.h"
 
-enum { WATCHED_MAX = 4 };
+enum { WATCHED_MAX = 4, UNDO_GROWTH = 4, UNDO_ENOUGH_MS = 60000 };
 
 /* A process is the driver of one resource, so these are the state of the process. */
 static struct driver_message answer;
@@ -126,6 +126,30 @@ static int ms_until_wake(void)
     if (wake_ms <= now_ms)
         return 0;
     return wake_ms - now_ms < INT32_MAX ? (int)(wake_ms - now_ms) : INT32_MAX;
+}
+
+/* ------------------------------------------------------------------- undoing */
+
+uint32_t driver_undo_ms(const struct driver *d, uint32_t stop_ms)
+{
+    struct hold hold = {0};
+
+    holds_find(d->holds, HOLD_UNDO, &hold);
+    return hold.undo.stop_ms > stop_ms ? hold.undo.stop_ms : stop_ms;
+}
+
+void driver_undo_timed_out(const struct driver *d, uint32_t stop_ms)
+{
+    struct hold old, longer;
+
+    if (stop_ms >= UNDO_ENOUGH_MS || !holds_find(d->holds, HOLD_UNDO, &old))
+        return;
+    longer = old;
+    longer.undo.stop_ms = UNDO_GROWTH * stop_ms;
+    if (longer.undo.limit_ms < INT32_MAX) /* A clean-up may stop twice. */
+        longer.undo.limit_ms += 2 * longer.undo.stop_ms;
+    if (longer.undo.stop_ms > old.undo.stop_ms && holds_take(d->holds, &longer))
+        holds_drop_one(d->holds, &old);
 }
 
 /* -------------------------------------------------------------------- orders */

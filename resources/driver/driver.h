@@ -93,6 +93,12 @@ void driver_unwatch(int fd);
 /* Have wake() called once, in `ms`. Replaces an earlier time. */
 void driver_wake_in(uint32_t ms);
 
+/* Get the time for a stop in clean_up(): `stop_ms`, or more once driver_undo_timed_out() has said
+ * that this is too little. A StopTimeout that is far too short cannot be corrected for a resource
+ * that is ending, and would keep it for ever. Both need a HOLD_UNDO. */
+uint32_t driver_undo_ms(const struct driver *d, uint32_t stop_ms);
+void driver_undo_timed_out(const struct driver *d, uint32_t stop_ms);
+
 /* Read a property that the resource came online with; see type_get_text(). The text lives as long
  * as the call. */
 const char *driver_text(struct driver *d, const char *name);

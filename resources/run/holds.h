@@ -60,6 +60,7 @@ struct hold {
         struct {
             uint32_t limit_ms; /* The longest time that one run of clean_up() may take. */
             uint32_t note;     /* For the driver's own use. */
+            uint32_t stop_ms;  /* See driver_undo_ms(). */
         } undo;
         uint8_t reserved[56];
     };

@@ -238,6 +238,15 @@ def test_an_action_that_hangs_is_killed_and_the_rest_undone(node, puppet, action
     assert not puppet.daemons() and not puppet.file("up").exists()
 
 
+def test_a_stop_timeout_that_is_far_too_short_does_not_keep_it_for_ever(node, puppet):
+    puppet.set("StopTimeout=30")  # Meant as seconds.
+    puppet.before("stop", "sleep 0.1")
+    puppet.online()
+    node.holdfast("resource", "offline", puppet.name)
+    node.wait("resource", puppet.name, "Failed", 20)
+    assert not puppet.file("up").exists()
+
+
 @long
 def test_a_start_may_take_longer_than_pending_timeout(puppet):
     puppet.set("PendingTimeout=70s")

@@ -158,6 +158,15 @@ def test_a_script_that_was_broken_meanwhile_does_not_say_that_all_is_gone(node, 
     assert not service.file("up").exists()
 
 
+def test_a_stop_timeout_that_is_far_too_short_does_not_keep_it_for_ever(node, service):
+    node.holdfast("resource", "set", service.name, "StopTimeout=30")  # Meant as seconds.
+    service.online()
+    service.file("terminate").write_text("sleep 0.1")
+    node.holdfast("resource", "fail", service.name)
+    node.wait("resource", service.name, "Failed", 30)
+    assert not service.file("up").exists()
+
+
 def test_a_script_that_never_worked_holds_nothing_up(node, service):
     for verb in ("online", "terminate", "is-alive"):
         service.file(verb).write_text("nonesuch || exit")

@@ -105,11 +105,16 @@ struct stop {
     struct ending stop, probe;
 };
 
+static uint32_t stop_ms(void)
+{
+    return driver_undo_ms(resource.d, setting("StopTimeout"));
+}
+
 /* Demote and stop within one StopTimeout, which is the default TerminateBudget; then probe. The
  * stop follows a demote that has failed, too. */
 static struct stop stop(bool promoted)
 {
-    uint32_t limit_ms = setting("StopTimeout");
+    uint32_t limit_ms = stop_ms();
     struct stop s;
 
     if (promoted) {
@@ -171,7 +176,7 @@ static void ocf_clean_up(struct driver *d)
         driver_log("cannot stop it: install the agent %s again", d->type_name);
         return;
     }
-    end_ms += setting("StopTimeout");
+    end_ms += stop_ms();
     promoted = resource.role == ROLE_PROMOTED;
     for (int pause_ms = AGAIN_MS;; pause_ms *= 2) {
         struct stop s = stop(promoted);
@@ -179,6 +184,10 @@ static void ocf_clean_up(struct driver *d)
         if (is_gone(s)) {
             holds_drop(d->holds, HOLD_UNDO);
             return;
+        }
+        if (s.stop.code == ERROR_RESOURCE_CALL_TIMED_OUT) {
+            driver_undo_timed_out(d, stop_ms());
+            return; /* The guardian gives the next clean-up the longer time. */
         }
         promoted = is_promoted(s.probe) || (promoted && !runs(s.probe));
         arena_release(&d->call);

@@ -29,21 +29,27 @@ static const char *const *environment(struct driver *d)
     return all;
 }
 
-/* Run the script with `verb`, for as long as the property `timeout` allows. Returns whether it has
- * succeeded. */
-static bool run(struct driver *d, const char *verb, const char *timeout, struct program_result *ret)
+/* Run the script with `verb`. Returns whether it has succeeded. */
+static bool run_for(struct driver *d, const char *verb, uint32_t limit_ms,
+                    struct program_result *ret)
 {
     const char *user = driver_text(d, "User");
     const struct program script = {
         .argv = (const char *const[]){driver_text(d, "ScriptFilepath"), verb, NULL},
         .environment = environment(d),
         .user = user[0] != '\0' ? user : NULL,
-        .limit_ms = type_get_dword(d->type, d->newest, timeout),
+        .limit_ms = limit_ms,
         .progress = arena_printf(&d->call, "the script's %s", verb),
     };
 
     program_run(&script, ret);
     return ret->status == 0;
+}
+
+/* Like run_for(), for as long as the property `timeout` allows. */
+static bool run(struct driver *d, const char *verb, const char *timeout, struct program_result *ret)
+{
+    return run_for(d, verb, type_get_dword(d->type, d->newest, timeout), ret);
 }
 
 static enum driver_outcome say(struct driver *d, enum driver_outcome outcome, const char *verb,
@@ -127,12 +133,15 @@ static enum driver_outcome script_offline(struct driver *d)
  * have found nothing to end, but then is-alive has to say so. */
 static void script_clean_up(struct driver *d)
 {
+    uint32_t limit_ms = driver_undo_ms(d, driver_number(d, "StopTimeout"));
     struct program_result r;
     bool terminated;
 
     if (!holds_find(d->holds, HOLD_UNDO, NULL))
         return;
-    terminated = run(d, "terminate", "StopTimeout", &r);
+    terminated = run_for(d, "terminate", limit_ms, &r);
+    if (r.timed_out)
+        driver_undo_timed_out(d, limit_ms);
     if (!terminated)
         driver_log("the script's terminate %s", program_describe(&r, &d->call));
     if (run(d, "is-alive", "CheckTimeout", &r))
