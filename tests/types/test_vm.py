@@ -81,7 +81,10 @@ class Vm(Guest):
     def crash_driver(self):
         before = self.drivers()
         self.n1.sh(f"kill -KILL {before[0]}")
-        wait_for(lambda: self.drivers() not in ([], before), "there is another driver")
+        # The next one may have completed an offline before anybody sees it.
+        wait_for(lambda: self.drivers() not in ([], before) or
+                 self.n1.ask("resource", "show", self.name)["state"] == "Offline",
+                 "there is another driver")
 
     def file(self, pattern):
         (found,) = self.n1.path(self.state_path).glob(pattern)
@@ -333,6 +336,19 @@ def test_a_node_that_is_cut_off_ends_its_guest_before_another_starts_it():
             assert not vm.pids(hosts[0])
         vm.wait_until_it_counts()
         assert vm.boots() == 2
+
+
+@long
+def test_a_reboot_saves_the_guest_before_libvirtd_is_stopped():
+    with cluster(1) as (n1,):
+        give_libvirt([n1])
+        n1.sh("ln -s guests.service /etc/systemd/system/libvirtd.service; systemctl daemon-reload")
+        vm = Vm([n1])
+        n1.holdfast("resource", "create", f"{vm.group}/user", "--type", "dummy", "OfflineDelay=500")
+        n1.holdfast("resource", "depend", "user", "--on", vm.name)
+        vm.online()
+        n1.machine.reboot()
+        assert vm.states() == ["saved"]
 
 
 @long
