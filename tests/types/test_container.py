@@ -201,6 +201,7 @@ def test_a_container_of_somebody_else_is_refused_and_left_alone(engine):
     box = Box(engine)
     pid = run_by_hand(box, {})
     assert "has not made for this resource" in box.failure()
+    assert box.node.ask("resource", "show", box.name)["cause"] == "cannot-online-anywhere"
     assert engine.inspect(box.container)["State"]["Pid"] == pid and box.starts() == 0
 
 
