@@ -209,7 +209,7 @@ def test_a_node_whose_new_monitor_cannot_end_a_leftover_says_so(node, service):
     service.online()
     service.file("terminate").write_text("exit 1")
     pids = " ".join(str(pid) for pid in node.pids("holdfast-monitor|hf-guardian|drivers/script"))
-    node.sh(f"kill -STOP {pids}; kill -KILL {pids}")
+    node.sh(f"kill -STOP {pids}; kill -KILL {pids} || true")  # One may end with another.
     wait_for(lambda: "must first end" in node.machine.try_run("holdfast", "why", "n1").stdout,
              "it says why it has no monitor")
     service.file("terminate").unlink()
