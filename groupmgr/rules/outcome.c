@@ -101,7 +101,7 @@ static void plan_undo(struct cluster *c, struct resource_record *r)
 {
     const struct resource *res = &r->resource;
     uint64_t only = res->group->operation.resource;
-    bool back = resource_is_wanted(r) && resource_possible_on(res, res->group->owner);
+    bool back = resource_is_wanted(r) && resource_may_start_here(r);
 
     if (awaits_stop(r) && r->visit != c->visit)
         plan_set(c, r, PLAN_NONE, CAUSE_NONE);
