@@ -191,6 +191,6 @@ void resource_ends(struct cluster *c, struct resource_record *r, const char *tex
         struct resource_record *d = resource_record(g->resources[i]);
 
         if (d->visit == c->visit && resource_runs(d) && (d->plan & PLAN_STOP) == 0)
-            plan_set(c, d, PLAN_CYCLE, CAUSE_PROVIDER_ENDED);
+            plan_set(c, d, resource_is_wanted(d) ? PLAN_CYCLE : PLAN_STOP, CAUSE_PROVIDER_ENDED);
     }
 }
