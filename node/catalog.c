@@ -1,6 +1,7 @@
 #include "node/catalog.h"
 
 #include <stdlib.h>
+#include <string.h>
 #include <utlist.h>
 
 #include "base/clock.h"
@@ -8,6 +9,7 @@
 #include "node/installed.h"
 #include "node/relay.h"
 #include "node/replica.h"
+#include "resources/types/types.h"
 
 enum {
     TELL_MS = 2000,
@@ -33,6 +35,8 @@ struct catalog {
     uint64_t again_ms;   /* Nothing is proposed before then. */
     uint64_t follows_ms; /* When the wait for another node began; 0: it has not. */
     struct waiter *waiters;
+    struct type_set driverless; /* The types that every monitor runs. */
+    bool has_old_monitor;
 };
 
 static void step(struct catalog *c);
@@ -82,12 +86,18 @@ static bool follows_another(struct catalog *c, const struct cluster *state)
     return clock_boot_ms() < c->follows_ms + FOLLOW_MS;
 }
 
+/* Get the types that this node can run; NULL: they are not known yet. */
+static const struct type_set *own_types(const struct catalog *c)
+{
+    return c->has_old_monitor ? &c->driverless : installed_types(c->installed);
+}
+
 /* Tell the cluster if that is due. Returns whether the cluster is being told. */
 static bool keep_up(struct catalog *c)
 {
     const struct cluster *state = replica_cluster(c->replica);
     const struct node *self = cluster_node(state, c->self);
-    const struct type_set *own = installed_types(c->installed);
+    const struct type_set *own = own_types(c);
 
     if (c->closing || own == NULL || cluster_level(state) < TYPES_LEVEL || self == NULL ||
         self->witness || self->state == NODE_DOWN || self->incarnation != c->incarnation)
@@ -128,6 +138,12 @@ void catalog_on_state(struct catalog *c, uint64_t incarnation)
     step(c);
 }
 
+void catalog_on_monitor(struct catalog *c, bool runs_drivers)
+{
+    c->has_old_monitor = !runs_drivers;
+    step(c);
+}
+
 void catalog_refresh(struct catalog *c, void (*done)(void *data), void *data)
 {
     struct waiter *w;
@@ -146,12 +162,31 @@ struct installed *catalog_installed(const struct catalog *c)
     return c->installed;
 }
 
+static int by_name(const void *a, const void *b)
+{
+    return strcmp(*(const char *const *)a, *(const char *const *)b);
+}
+
+/* The caller frees `names`, but not the names themselves. */
+static struct type_set driverless_types(void)
+{
+    const char **names = xcalloc(type_count(), sizeof *names);
+    unsigned count = 0;
+
+    for (unsigned i = 0; i < type_count(); i++)
+        if (type_at(i)->driver == NULL)
+            names[count++] = type_at(i)->name;
+    qsort(names, count, sizeof *names, by_name);
+    return (struct type_set){type_names_digest(&(struct name_list){names, count}), names, count};
+}
+
 struct catalog *catalog_open(uv_loop_t *loop, struct replica *replica, struct relay *relay,
                              uint32_t self)
 {
     struct catalog *c = xcalloc(1, sizeof *c);
 
     *c = (struct catalog){.replica = replica, .relay = relay, .self = self};
+    c->driverless = driverless_types();
     c->installed = installed_open(loop, on_looked, c);
     return c;
 }
@@ -166,5 +201,6 @@ void catalog_close(struct catalog *c)
 void catalog_free(struct catalog *c)
 {
     installed_free(c->installed);
+    free((void *)c->driverless.names);
     free(c);
 }

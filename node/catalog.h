@@ -4,6 +4,7 @@
 #ifndef HOLDFAST_NODE_CATALOG_H
 #define HOLDFAST_NODE_CATALOG_H
 
+#include <stdbool.h>
 #include <stdint.h>
 #include <uv.h>
 
@@ -21,6 +22,9 @@ struct installed *catalog_installed(const struct catalog *c);
 /* Call this when commands were applied, or this node's incarnation has changed. `incarnation` is 0
  * while the node has none. */
 void catalog_on_state(struct catalog *c, uint64_t incarnation);
+/* Call this when a monitor is ready. If it is too old to run drivers, this node has no type that
+ * needs one, whatever is installed. */
+void catalog_on_monitor(struct catalog *c, bool runs_drivers);
 /* Look for types now. `done` is called exactly once, when the cluster knows what was found or
  * cannot be told it; maybe before this returns. */
 void catalog_refresh(struct catalog *c, void (*done)(void *data), void *data);

@@ -90,6 +90,7 @@ static void on_monitor_ready(uint64_t incarnation, const struct monitor_resource
     exposure_set(d->exposure, supervisor_ends_container() ? "" : monitor_exposed(d->monitor),
                  monitor_is_old(d->monitor));
     exposure_set_trouble(d->exposure, TROUBLE_MONITOR, NULL);
+    catalog_on_monitor(d->catalog, monitor_runs_drivers(d->monitor));
     d->monitor_ready_ms = clock_boot_ms();
     give_lease(d); /* The monitor needs it before any order. */
     executor_on_ready(d->executor, d->monitor, resources, count);

@@ -128,6 +128,8 @@ uint64_t monitor_silent_ms(const struct monitor *m);
 /* Return whether the monitor knows `self_fencing`, and sets the mark of base/reset_mark.h for it;
  * false: the monitor is older than this daemon. Valid while the link is ready. */
 bool monitor_feeds_watchdog(const struct monitor *m);
+/* Return whether the monitor knows the types that have a driver. Valid while the link is ready. */
+bool monitor_runs_drivers(const struct monitor *m);
 
 /* Get a text that says why this node's services would keep running if all its Holdfast processes
  * were killed at once, and how to fix that. NULL: the services would end, or this is not known.

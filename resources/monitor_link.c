@@ -601,6 +601,11 @@ bool monitor_knows_configure(const struct monitor *m)
     return m->revision >= 5;
 }
 
+bool monitor_runs_drivers(const struct monitor *m)
+{
+    return m->revision >= 6;
+}
+
 void monitor_shutdown(struct monitor *m, void (*done)(void *data), void *data)
 {
     bool ready = monitor_is_ready(m);

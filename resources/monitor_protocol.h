@@ -50,7 +50,7 @@
  *   3            sets the mark, too
  *   4            tells `exposed`
  *   5            knows `configure`
- *   6            knows `destination` and `may_stay`; tells `ended` and `obstacle`
+ *   6            knows `destination` and `may_stay`; tells `ended` and `obstacle`; runs drivers
  *
  * A monitor that does not know `budget_ms` uses 0: it ends resources sooner than the other nodes
  * expect, which is safe. One that does not know `may_stay` has no type that could stay. A daemon

@@ -48,11 +48,15 @@ class Mixed(Cluster):
             return rpc.call("node.get", name=name)["state"] in ("Up", "Paused")
         return False
 
-    def take_over(self, name, top):
-        """The daemon dies, and one of `top` goes on with the monitor that it left."""
+    def end_daemon(self, name):
+        """The daemon dies with its supervisor, and leaves its monitor."""
         for pid in (int((self.dir / name / "supervisor.pid").read_text()), self.pid(name)):
             os.kill(pid, signal.SIGKILL)
         (self.dir / name / "supervisor.pid").unlink()
+
+    def take_over(self, name, top):
+        """The daemon dies, and one of `top` goes on with the monitor that it left."""
+        self.end_daemon(name)
         self.start(name, top)
 
     def diverged(self):

@@ -4,7 +4,7 @@ import contextlib
 
 import pytest
 
-from harness import Client, in_thread
+from harness import Client, in_thread, wait_for
 from mixed import NEW, OLD, Mixed, beats_of, service, settled, stir, told
 
 pytestmark = pytest.mark.skipif(not (OLD / "built").exists(), reason="make upgrade builds it")
@@ -83,3 +83,20 @@ def test_all_at_once_and_nothing_is_lost():
                 assert all(new[name][-1].get(k) == v for k, v in was[-1].items()), name
                 assert new[name][1:-1] == was[1:-1], name
         c.assert_equal_copies()
+
+
+def test_a_node_with_an_old_monitor_has_no_type_that_needs_a_driver():
+    def missing_on():
+        return client.ask("type.get", name="script")["missing_on"]
+
+    with Mixed() as c, contextlib.closing(Client(c)) as client:
+        for name in ("n2", "n3"):
+            c.restart(name, NEW)
+        c.end_daemon("n1")  # Only a new life of the node tells of the new levels.
+        wait_for(lambda: c.json("n2", "node", "show", "n1")["state"] == "Down")
+        c.start("n1", NEW)
+        c.cli("n1", "cluster", "update-level")
+        wait_for(lambda: client.ask("node.get", name="n1")["types"])
+        assert missing_on() == ["n1"]
+        c.restart("n1", NEW)
+        wait_for(lambda: missing_on() == [])
