@@ -32,7 +32,7 @@ struct catalog {
     uint64_t incarnation;
     bool telling, closing;
     uint64_t told_index; /* Index of the last command; this copy may not have it yet. */
-    uint64_t again_ms;   /* Nothing is proposed before then. */
+    uint64_t again_ms;   /* Earliest time for the next command. */
     uint64_t follows_ms; /* When the wait for another node began; 0: it has not. */
     struct waiter *waiters;
     struct type_set driverless; /* The types that every monitor runs. */

@@ -84,7 +84,7 @@ static void on_ended(uv_process_t *process, int64_t status, int signal_number)
     struct driver_query *q = process->data;
 
     q->runs = false;
-    kill(-process->pid, SIGKILL); /* What it has left behind may hold the pipes open. */
+    kill(-process->pid, SIGKILL); /* The driver's children may hold the pipes open. */
     if ((status != 0 || signal_number != 0) && q->why[0] == '\0')
         snprintf(q->why, sizeof q->why, "its driver has failed");
     if (q->open_streams == 0)

@@ -23,7 +23,7 @@ enum {
     FOLDER_DEPTH = 3,
 };
 
-/* What one look finds. */
+/* Results of one look. */
 struct findings {
     struct arena arena;
     const char **programs; /* The driver of each type; NULL: it has none, or that is missing. */

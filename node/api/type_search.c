@@ -1,4 +1,4 @@
-/* Both ends of the search for a type:
+/* The search for a type, on the node that asks and on the nodes that answer:
  *
  *   peer.type  {name}            -> {name}: the node has looked for types, and told the cluster;
  *                                   the name is in its spelling, or nil if it lacks the type

@@ -17,7 +17,7 @@ meta-data) cat <<END
 <resource-agent name="x"><version>1.1</version><shortdesc lang="en">does nothing</shortdesc>
 <parameters>PARAMETERS</parameters>
 <actions><action name="start" timeout="20s"/><action name="stop" timeout="7s"/>
-<action name="monitor" timeout="20s" interval="10s"/><action name="meta-data" timeout="5s"/></actions>
+<action name="monitor" timeout="20s" interval="10s"/></actions>
 </resource-agent>
 END
 ;;
