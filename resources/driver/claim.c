@@ -20,21 +20,39 @@ static off_t byte_of(const char *name)
     return (off_t)((digest_bytes(name, strlen(name)) ^ network.st_ino << 8) >> 2);
 }
 
+static int open_claims(void)
+{
+    char *folder = holds_folder(), *path;
+    int fd;
+
+    if (folder == NULL)
+        return -1;
+    path = xasprintf("%s/claims", folder);
+    fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
+    free(path);
+    free(folder);
+    return fd;
+}
+
 bool claim_take(const char *name)
 {
     struct flock lock = {.l_type = F_WRLCK, .l_start = byte_of(name), .l_len = 1};
-    char *folder = holds_folder(), *path;
-    int fd, error;
+    int fd = open_claims();
+    int error = fd < 0 || fcntl(fd, F_OFD_SETLK, &lock) != 0 ? errno : 0;
 
-    if (folder == NULL)
-        return false;
-    path = xasprintf("%s/claims", folder);
-    fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
-    error = fd < 0 || fcntl(fd, F_OFD_SETLK, &lock) != 0 ? errno : 0;
     if (fd >= 0 && error != 0)
         close(fd);
-    free(path);
-    free(folder);
     errno = error;
     return error == 0;
+}
+
+bool claim_is_taken(const char *name)
+{
+    struct flock lock = {.l_type = F_WRLCK, .l_start = byte_of(name), .l_len = 1};
+    int fd = open_claims();
+    bool taken = fd >= 0 && fcntl(fd, F_OFD_GETLK, &lock) == 0 && lock.l_type != F_UNLCK;
+
+    if (fd >= 0)
+        close(fd);
+    return taken;
 }

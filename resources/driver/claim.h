@@ -9,5 +9,9 @@
  * in find(), each name once. Returns false with EWOULDBLOCK if another driver has claimed the
  * thing, or with another errno. */
 bool claim_take(const char *name);
+bool claim_is_taken(const char *name);
+
+/* The name under which a "File System" claims its Directory, for printf(). */
+#define CLAIM_MOUNT "mount %s"
 
 #endif

@@ -167,6 +167,16 @@ def test_a_stop_timeout_that_is_far_too_short_does_not_keep_it_for_ever(node, se
     assert not service.file("up").exists()
 
 
+def test_a_script_on_a_file_system_that_may_end_before_it_is_refused(node, service):
+    node.sh("""holdfast group create disk; holdfast resource create disk/d --type filesystem \
+               Device=none Type=tmpfs Directory=/srv/d; holdfast group online disk --wait
+               mkdir /srv/d/bin; cp /tmp/script /srv/d/bin""")
+    node.holdfast("resource", "set", service.name, "ScriptFilepath=/srv/d/bin/script")
+    assert node.ask("resource", "online", service.name, "--wait") is None
+    assert "own disk" in str(service.wait("Failed"))
+    node.holdfast("group", "offline", "disk", "--wait")
+
+
 def test_a_script_that_never_worked_holds_nothing_up(node, service):
     for verb in ("online", "terminate", "is-alive"):
         service.file(verb).write_text("nonesuch || exit")

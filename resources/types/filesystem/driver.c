@@ -55,7 +55,7 @@ static enum driver_outcome claim(struct driver *d, const char *name, const char 
 
 static enum driver_outcome claim_both(struct driver *d, const char *point, uint64_t device)
 {
-    enum driver_outcome outcome = claim(d, arena_printf(&d->call, "mount %s", point), "Directory");
+    enum driver_outcome outcome = claim(d, arena_printf(&d->call, CLAIM_MOUNT, point), "Directory");
 
     if (outcome != DRIVER_DONE || device == 0)
         return outcome;

@@ -3,10 +3,12 @@
  * its first run until it says that nothing is left. */
 #include <errno.h>
 #include <inttypes.h>
+#include <stdlib.h>
 #include <sysexits.h>
 #include <unistd.h>
 
 #include "base/error.h"
+#include "resources/driver/claim.h"
 #include "resources/driver/driver.h"
 #include "resources/driver/program.h"
 
@@ -75,12 +77,33 @@ static bool says_gone(const struct driver *d, const struct program_result *r)
     return holds_find(d->holds, HOLD_UNDO, &undo) && undo.undo.note == (uint32_t)r->status;
 }
 
+/* Return whether the script is on a file system that another resource has mounted. When the lease
+ * ends, that goes first; terminate could then never run, and the group would wait for ever. */
+static bool is_on_resource(struct driver *d)
+{
+    char *path = realpath(driver_text(d, "ScriptFilepath"), NULL), *slash;
+    bool found = false;
+
+    while (!found && path != NULL && (slash = strrchr(path, '/')) != NULL) {
+        *slash = '\0';
+        found = claim_is_taken(arena_printf(&d->call, CLAIM_MOUNT, path));
+    }
+    free(path);
+    return found;
+}
+
 static enum driver_outcome script_online(struct driver *d)
 {
     struct hold undo = {.kind = HOLD_UNDO};
     struct program_result r;
-    bool runs = run(d, "is-alive", "CheckTimeout", &r);
+    bool runs;
 
+    if (is_on_resource(d))
+        return driver_say(DRIVER_NOWHERE, ERROR_CLUSTER_RESOURCE_CONFIGURATION_ERROR,
+                          "%s is on a File System resource, which may end before the script has "
+                          "undone its work: put the script on each node's own disk",
+                          driver_text(d, "ScriptFilepath"));
+    runs = run(d, "is-alive", "CheckTimeout", &r);
     if (r.error != 0)
         return driver_say(DRIVER_NOT_HERE, error_from_errno(r.error), "%s %s%s",
                           driver_text(d, "ScriptFilepath"), program_describe(&r, &d->call),
