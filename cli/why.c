@@ -107,6 +107,8 @@ static void tell_place(const struct story *s)
     if (!value_is_str(value_get(node, "state"), "Up"))
         fprintf(s->out, "  %s is %s%s.\n", owner, text_field(s->a, node, "state"),
                 text_for(s->a, node));
+    if (former == NULL || strcmp(text_field(s->a, former, "name"), owner) != 0)
+        why_tell_trouble(s, node);
     why_tell_exposed(s, node);
     if (candidates != NULL && candidates->len > 0) {
         fputs("  The nodes at that time:\n", s->out);

@@ -453,7 +453,8 @@ static void unreached(struct monitor *m)
         fail(m, code, "the lock file of the monitor cannot be opened");
     } else if (m->trying_since_ms != 0 && now_ms - m->trying_since_ms > PATIENCE_MS) {
         fail(m, ERROR_RESMON_ONLINE_FAILED,
-             "no monitor answers, but one is alive, or services of a dead one still end");
+             "no monitor answers, but one is alive, or services of a dead one still end. Its "
+             "resources may not be as shown: see its hf-guardian processes, or reboot it");
     } else {
         if (m->trying_since_ms == 0)
             m->trying_since_ms = now_ms;

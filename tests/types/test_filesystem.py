@@ -191,6 +191,17 @@ def test_it_is_not_offline_while_the_device_is_claimed(node, disk, mount):
     mount.wait("Failed")
 
 
+@pytest.mark.skipif(not os.environ.get("HOLDFAST_TEST_LONG"), reason="long: make test-types")
+def test_its_group_tells_that_it_cannot_be_ended_after_the_monitor_was_killed(node, mount):
+    mount.do("online", "Online")
+    with open(node.path(f"{mount.dir}/file"), "w"):
+        node.sh("kill -KILL $(cat /var/lib/holdfast/monitor.pid)")
+        wait_for(lambda: "may not be as shown" in node.holdfast("why", f"g{mount.name}"),
+                 "it says so")
+    wait_for(lambda: (node.ask("node", "show", "n1") or {}).get("trouble", "") is None,
+             "it has a monitor")
+
+
 def test_holdfast_itself_is_not_killed_as_a_user(node, mount):
     mount.do("online", "Online")
     mount.sh('cp /bin/sh /tmp/holdfastd; mkfifo /tmp/end; cd "$D"; '
