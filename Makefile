@@ -113,6 +113,11 @@ $(BUILD)/%.o: %.c
 unit = $(BUILD)/tests/unit-$(1)
 tests_of = $(call objects,$(wildcard tests/$(1)/*.c) tests/no_certificates.c)
 UNITS := $(foreach p,$(PARTS) cli clusapi,$(if $(wildcard tests/$(p)/*.c),$(call unit,$(p))))
+# Criterion's assertions are large macros: optimized, and checked for undefined behaviour, they
+# take three times as long to compile. The code under test keeps both.
+ifeq ($(MODE),debug)
+$(foreach p,$(PARTS) cli clusapi,$(BUILD)/tests/$(p)/%.o): CFLAGS += -O0 -fno-sanitize=undefined
+endif
 
 $(BUILD)/tests/unit-base: $(call tests_of,base) $(BASE)
 	@$(if $(V),,echo "  LINK  $@")
