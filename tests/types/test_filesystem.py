@@ -304,6 +304,19 @@ def test_what_is_mounted_is_taken_over_or_refused(node, disk, mount):
     assert mount.sh('cat "$D/file"') == "1"
 
 
+def test_what_the_machine_mounts_at_boot_is_left_alone(node, disk, mount):
+    mount.sh(f'mkdir -p "$D"; mount {disk.path} "$D"')
+    line = f"UUID={node.sh(f'blkid -p -s UUID -o value {disk.path}')} /home ext4 "
+    node.write("/etc/fstab", line + "defaults 0 0\n")
+    try:
+        assert node.ask("resource", "online", mount.name, "--wait") is None
+        assert "is in /etc/fstab" in mount.wait("Failed") and mount.is_mounted()
+        node.write("/etc/fstab", line + "noauto 0 0\n")
+        mount.do("online", "Online")
+    finally:
+        node.write("/etc/fstab", "")
+
+
 def test_no_other_node_is_to_try_a_device_that_is_mounted_here(node, disk, mount):
     def cause(refused):
         refused.do("online", "Failed")

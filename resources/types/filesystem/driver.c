@@ -47,7 +47,7 @@ static enum driver_outcome claim(struct driver *d, const char *name, const char 
     if (errno != EWOULDBLOCK)
         return driver_fail(error_from_errno(errno), "cannot claim its %s: %s", property,
                            strerror(errno));
-    /* The other resource may not have mounted it yet. */
+    /* No other node may try, even if the device is not mounted yet. */
     return driver_say(DRIVER_NOWHERE, ERROR_BUSY,
                       "another resource has %s on this node: give each its own %s",
                       driver_text(d, property), property);
@@ -174,12 +174,17 @@ static enum driver_outcome filesystem_offline(struct driver *d)
 
 /* ------------------------------------------------------------------ starting */
 
-/* Refuse if the source is mounted elsewhere, or if other mounts are in the way. */
+/* Refuse if the source is the machine's own or mounted elsewhere, or if other mounts are in the way. */
 static enum driver_outcome check_others(struct driver *d, const struct mount_table *mounts,
                                         const struct source *s, const char *point)
 {
     const struct mount_entry *found = mount_table_at(mounts, point);
 
+    if (source_is_in_fstab(d, s))
+        return driver_say(DRIVER_NOT_HERE, ERROR_CLUSTER_RESOURCE_CONFIGURATION_ERROR,
+                          "%s is in /etc/fstab, so a boot would mount it beside the cluster's "
+                          "mount: correct Device, or take it out there on every node",
+                          driver_text(d, "Device"));
     if (found != NULL && !source_is_mounted_as(s, found))
         return driver_say(DRIVER_NOT_HERE, ERROR_BUSY,
                           "%s is mounted at %s already: unmount it, or choose another Directory",
@@ -373,7 +378,7 @@ static enum driver_outcome start(struct driver *d)
                       point);
 }
 
-/* Whatever the refusal: no other node may try a device that is mounted here. */
+/* No other node may try a device that is mounted here, whatever the refusal was. */
 static enum driver_outcome filesystem_online(struct driver *d)
 {
     enum driver_outcome outcome = start(d);

@@ -6,6 +6,7 @@
 #include <limits.h>
 #include <linux/loop.h>
 #include <linux/major.h>
+#include <mntent.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/ioctl.h>
@@ -172,6 +173,32 @@ const char *source_node(struct driver *d, const struct mount_table *mounts)
     if (S_ISREG(s.st_mode))
         return find_loop(path, mounts, &d->call);
     return S_ISBLK(s.st_mode) ? path : NULL;
+}
+
+bool source_is_in_fstab(struct driver *d, const struct source *s)
+{
+    FILE *fstab = s->device != 0 ? setmntent("/etc/fstab", "re") : NULL;
+    const struct mntent *entry;
+    bool found = false;
+    struct stat other;
+
+    if (fstab == NULL)
+        return false;
+    while (!found && (entry = getmntent(fstab)) != NULL) {
+        const char *name = entry->mnt_fsname, *path;
+
+        /* Looking up the source of a bind mount could wait for a file server. */
+        if ((name[0] != '/' && !device_is_tag(name)) || options_bind(entry->mnt_opts) ||
+            (list_has(entry->mnt_opts, "noauto") &&
+             !list_has(entry->mnt_opts, "x-systemd.automount")))
+            continue;
+        path = resolve(name, &d->call);
+        found = path != NULL && stat(path, &other) == 0 &&
+                (S_ISBLK(other.st_mode) ? other.st_rdev == s->device
+                                        : is_same_file(path, driver_text(d, "Device")));
+    }
+    endmntent(fstab);
+    return found;
 }
 
 static size_t len_without_slashes(const char *name)
