@@ -1,0 +1,78 @@
+#include "resources/types/filesystem/release.h"
+
+#include <fcntl.h>
+#include <poll.h>
+#include <signal.h>
+#include <unistd.h>
+
+#include "base/clock.h"
+#include "base/error.h"
+#include "resources/run/hold_mount.h"
+#include "resources/types/filesystem/mounting.h"
+
+enum { RELEASE_WAIT_MS = 10000 }; /* For killed users to end, and for the kernel to let go. */
+
+/* Write what is in memory while the file system is still mounted, where the guardian can shut it
+ * down if the lease ends. The unmount would write it out of the guardian's reach. */
+static void flush(const struct hold *hold)
+{
+    int fd = hold->mount.device != 0 ? open(hold->path, O_RDONLY | O_DIRECTORY | O_CLOEXEC) : -1;
+
+    if (fd >= 0) {
+        syncfs(fd);
+        close(fd);
+    }
+}
+
+void pause_longer(int *pause_ms)
+{
+    poll(NULL, 0, *pause_ms);
+    *pause_ms += *pause_ms < PAUSE_MS_MAX ? *pause_ms / 4 : 0;
+}
+
+static enum driver_outcome say_busy(struct driver *d, const struct hold *hold,
+                                    const struct mount_users *users)
+{
+    const char *why = "the kernel uses it, as for a loop device, a swap file, an NFS export or a "
+                      "mount namespace that cannot be reached";
+
+    if (users->spared != 0)
+        why = arena_printf(&d->call, "process %d uses it, which belongs to systemd or Holdfast",
+                           (int)users->spared);
+    else if (users->one != 0)
+        why =
+            arena_printf(&d->call, "process %d uses it, and hangs in the kernel", (int)users->one);
+    return driver_fail(ERROR_BUSY, "%s cannot be unmounted: %s; end that use, or reboot the node",
+                       hold->path, why);
+}
+
+enum driver_outcome release_mount(struct driver *d, const struct hold *hold, uint32_t grace_ms)
+{
+    struct mount_users users = hold_mount_signal_users(hold, SIGTERM);
+    uint64_t end_ms = clock_boot_ms() + grace_ms;
+    int pause_ms = PAUSE_MS;
+
+    if (users.count > 0) {
+        driver_progress(grace_ms, "processes that use %s, such as %d", hold->path, (int)users.one);
+        driver_log("sent SIGTERM to the processes that use %s: %zu, such as %d", hold->path,
+                   users.count, (int)users.one);
+    }
+    while (users.count > 0 && clock_boot_ms() < end_ms) {
+        pause_longer(&pause_ms);
+        users = hold_mount_signal_users(hold, 0);
+    }
+    driver_progress(UNLIMITED_MS, "the unmount of %s", hold->path);
+    if (users.count > 0)
+        users = hold_mount_signal_users(hold, SIGKILL);
+    flush(hold);
+    end_ms = clock_boot_ms() + RELEASE_WAIT_MS;
+    for (pause_ms = PAUSE_MS; users.count > 0 || !hold_mount_unmount(hold);) {
+        if (clock_boot_ms() >= end_ms) {
+            flush(hold); /* The guardian shuts it down next. */
+            return say_busy(d, hold, &users);
+        }
+        pause_longer(&pause_ms);
+        users = hold_mount_signal_users(hold, SIGKILL);
+    }
+    return DRIVER_DONE;
+}
