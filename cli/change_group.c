@@ -3,6 +3,7 @@
 #include "base/clock.h"
 #include "base/error.h"
 #include "cli/call.h"
+#include "cli/obstacles.h"
 #include "cli/output.h"
 
 int run_group_create(struct cli *cli)
@@ -161,6 +162,18 @@ static void tell_unready(struct cli *cli)
     }
 }
 
+/* Explain which resource must not or cannot run on the target of a move. */
+static bool explain_move(struct cli *cli, uint32_t code)
+{
+    const char *to = cli->options[OPTION_TO], *text, *remedy;
+
+    if (code != ERROR_HOST_NODE_NOT_RESOURCE_OWNER || to == NULL ||
+        !obstacles_of_target(cli, cli->operand, to, &text, &remedy))
+        return explain_held(cli, code);
+    cli_report(cli, arena_printf(&cli->arena, "group %s", cli->operand), code, text, remedy);
+    return true;
+}
+
 int run_group_move(struct cli *cli)
 {
     const char *to = cli->options[OPTION_TO];
@@ -177,7 +190,7 @@ int run_group_move(struct cli *cli)
     int status;
 
     call_init(&call, "group.move", true);
-    call.explain = explain_held;
+    call.explain = explain_move;
     status = params_group_move(cli, &call, to);
     if (status == CLI_DONE && to == NULL && cli_has(cli, OPTION_WAIT))
         status = read_owner(cli, &change.source);

@@ -224,12 +224,34 @@ int run_resource_restart(struct cli *cli)
         &(struct change){.doing = "restarting", .done = "restarted", .want = "Online"});
 }
 
+/* Explain that --to names a node: only groups move between nodes. */
+static bool explain_node_as_group(struct cli *cli, uint32_t code)
+{
+    const char *name = resource_plain_name(cli->operand), *to = cli->options[OPTION_TO];
+    struct arena *a = &cli->arena;
+    const struct value *r;
+
+    if (code != ERROR_GROUP_NOT_FOUND && code != ERROR_RESOURCE_NOT_FOUND)
+        return explain_busy(cli, code);
+    if (cli_read_quietly(cli, "node.get", to) == NULL)
+        return false;
+    r = cli_read_quietly(cli, "resource.get", name);
+    if (r == NULL && cli_read_quietly(cli, "group.get", name) == NULL)
+        return false;
+    cli_report(cli, arena_printf(a, "resource %s", name), code,
+               arena_printf(a, "%s is a node, and only a whole group moves to another node", to),
+               arena_printf(a, "holdfast group move %s --to %s",
+                            r != NULL ? text_field(a, r, "group") : name, to));
+    return true;
+}
+
 int run_resource_move(struct cli *cli)
 {
     const char *to = cli->options[OPTION_TO];
     struct call call;
 
     call_init(&call, "resource.move", true);
+    call.explain = explain_node_as_group;
     call_str(&call, "group", to);
     return finish_checked(
         cli, &call, CLI_DONE,

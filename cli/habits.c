@@ -2,6 +2,8 @@
 
 #include <string.h>
 
+#include "base/text.h"
+
 /* Verbs of other tools (`there`), and the verbs of this command that do the same (`here`). If a
  * verb has several rows, take the first row with a `here` that is a verb of the noun. */
 static const struct {
@@ -47,9 +49,42 @@ const char *habit_text(struct arena *a, const char *noun, const char *word)
     struct found f = {.list = "",
                       .drains = strcmp(word, "drain") == 0 || strcmp(word, "standby") == 0};
 
+    if (strcmp(word, "cleanup") == 0)
+        return "; `holdfast group online GROUP` forgets failures and starts what has failed";
     find_verb(a, noun, word, &f);
     for (size_t i = 0; i < sizeof habits / sizeof habits[0] && f.count == 0; i++)
         if (strcmp(habits[i].there, word) == 0)
             find_verb(a, noun, habits[i].here, &f);
     return f.count == 0 ? "" : arena_printf(a, "; did you mean %s?", f.list);
+}
+
+const char *habit_of_property(const char *word)
+{
+    static const struct {
+        const char *there, *text;
+    } attributes[] = {
+        {"allow-migrate", "; agents do not migrate here, but the type `vm` does, with "
+                          "LiveMigration=on"},
+        {"migration-threshold", "; a resource's RestartThreshold counts the restarts before its "
+                                "group moves, so it is one less"},
+        {"resource-stickiness", "; a group stays where it is, unless it has AutoFailbackType=on"},
+    };
+
+    for (size_t i = 0; i < sizeof attributes / sizeof attributes[0]; i++)
+        if (name_equal(word, attributes[i].there))
+            return attributes[i].text;
+    return "";
+}
+
+const char *habit_of_type(struct arena *a, const char *word)
+{
+    static const char *const classes[] = {"lsb:", "service:"};
+
+    for (size_t i = 0; i < sizeof classes / sizeof classes[0]; i++) {
+        size_t len = strlen(classes[i]);
+
+        if (strncmp(word, classes[i], len) == 0 && word[len] != '\0')
+            return arena_printf(a, "; did you mean `systemd:%s`?", word + len);
+    }
+    return "";
 }

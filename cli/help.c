@@ -86,12 +86,13 @@ static void print_usage(FILE *to, const struct command *c)
             c->verb == NULL ? "" : c->verb, operand_text(c->operand));
     for (unsigned id = 0; id < OPTION_COUNT; id++) {
         const struct option_spec *o = &option_specs[id];
+        const char *argument =
+            id == OPTION_TO && c->run == run_resource_move ? "GROUP" : o->argument;
         bool needed = c->needed & option_bit(id);
         if (!(c->options & option_bit(id)))
             continue;
-        fprintf(to, " %s--%s%s%s%s%s", needed ? "" : "[", o->name, o->argument == NULL ? "" : " ",
-                o->argument == NULL ? "" : o->argument, needed ? "" : "]",
-                id == OPTION_SET ? "..." : "");
+        fprintf(to, " %s--%s%s%s%s%s", needed ? "" : "[", o->name, argument == NULL ? "" : " ",
+                argument == NULL ? "" : argument, needed ? "" : "]", id == OPTION_SET ? "..." : "");
     }
     fprintf(to, "%s\n", rest_text(c->rest));
 }

@@ -43,6 +43,15 @@ static bool find_in_node(struct arena *a, const struct value *node, struct obsta
     return o->text != NULL;
 }
 
+const char *obstacles_refusal_remedy(struct arena *a, const char *group, const char *resource,
+                                     const char *nodes)
+{
+    return arena_printf(a,
+                        "mend what keeps %s from starting on %s, then `holdfast group online %s` "
+                        "forgets that failure",
+                        resource, nodes, group);
+}
+
 /* Find a resource of `group`, which may be NULL, that must not or cannot run on the node. */
 static bool find_in_resources(struct arena *a, const struct value *group, struct obstacle *o)
 {
@@ -56,7 +65,8 @@ static bool find_in_resources(struct arena *a, const struct value *group, struct
             o->text = arena_printf(a, "is no possible owner of %s", name);
             o->remedy = arena_printf(a, "`holdfast resource owners %s add %s`", name, o->node);
         } else if (value_has_str(value_get_array(r, "refused"), o->node)) {
-            o->text = arena_printf(a, "is where %s cannot come online", name);
+            o->text = arena_printf(a, "is where %s could not come online", name);
+            o->remedy = obstacles_refusal_remedy(a, text_field(a, group, "name"), name, o->node);
         }
     }
     return o->text != NULL;
@@ -193,6 +203,20 @@ bool obstacles_explain(struct cli *cli, uint32_t code, const char *message, cons
         remedies = list_remedies(&cli->arena, &all);
     }
     *ret_advice = remedies != NULL ? remedies : "holdfast cluster status";
+    return true;
+}
+
+bool obstacles_of_target(struct cli *cli, const char *name, const char *node, const char **ret_text,
+                         const char **ret_remedy)
+{
+    const struct value *target = cli_read_quietly(cli, "node.get", node);
+    struct obstacle o = {.node = text_field(&cli->arena, target, "name")};
+
+    if (target == NULL ||
+        !find_in_resources(&cli->arena, cli_read_quietly(cli, "group.get", name), &o))
+        return false;
+    *ret_text = arena_printf(&cli->arena, "%s %s", o.node, o.text);
+    *ret_remedy = o.remedy;
     return true;
 }
 

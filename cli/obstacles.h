@@ -20,4 +20,13 @@ bool obstacles_explain(struct cli *cli, uint32_t code, const char *message, cons
 bool obstacles_of_drain(struct cli *cli, const char *name, const char **ret_text,
                         const char **ret_remedy);
 
+/* Get which resource keeps the group called `name` off `node`: "n2 is no possible owner of db".
+ * Returns false if none does, or the cluster does not answer. */
+bool obstacles_of_target(struct cli *cli, const char *name, const char *node, const char **ret_text,
+                         const char **ret_remedy);
+
+/* Get how `nodes` become candidates again after the handler of `resource` has refused them. */
+const char *obstacles_refusal_remedy(struct arena *a, const char *group, const char *resource,
+                                     const char *nodes);
+
 #endif

@@ -190,6 +190,11 @@ static int check_options(struct cli *cli)
                              id == OPTION_TO || id == OPTION_NODE || id == OPTION_TARGET
                                  ? option_meant(cli, cli->options[id])
                                  : "");
+        if (cli->options[id] == NULL && id == OPTION_TO && cli->command->run == run_resource_move)
+            return cli_usage(cli,
+                             "`resource move` needs --to GROUP: it puts a resource into another "
+                             "group; `holdfast group move GROUP --to NODE` moves a group "
+                             "to another node");
         if (cli->options[id] == NULL && (cli->command->needed & option_bit(id)))
             return cli_usage(cli, "`%s` needs --%s %s", words, o->name, o->argument);
         if (cli->options[id] != NULL && cli->options[id][0] == '\0' && o->argument != NULL &&

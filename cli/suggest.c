@@ -6,6 +6,7 @@
 #include "base/error.h"
 #include "base/text.h"
 #include "cli/candidates.h"
+#include "cli/habits.h"
 #include "cli/output.h"
 #include "cli/properties.h"
 
@@ -122,6 +123,18 @@ static const char *wrong_word(struct arena *a, const char *about, uint32_t code,
     return strchr(about, ' ') == NULL ? about : strchr(about, ' ') + 1;
 }
 
+/* Take a type. An agent also matches by the last part of its name: IPaddr2. */
+static void take_type(const char *candidate, void *nearest)
+{
+    struct nearest *n = nearest;
+    const char *colon = strrchr(candidate, ':');
+
+    if (colon != NULL && n->word[0] != '\0' && name_equal(colon + 1, n->word))
+        *n = (struct nearest){.word = n->word, .best = candidate};
+    else
+        nearest_take(candidate, n);
+}
+
 static void take_all(const struct candidates *c, uint32_t code, const char *detail)
 {
     const struct command *command = c->cli->command;
@@ -168,8 +181,10 @@ static const char *text_renaming(const struct cli *cli, const char *word)
 /* Get a hint if `word`, which was refused as a property, is set in another way; else "". */
 static const char *text_set_otherwise(struct cli *cli, const char *word)
 {
-    const char *renaming = text_renaming(cli, word);
+    const char *renaming = text_renaming(cli, word), *habit = habit_of_property(word);
 
+    if (habit[0] != '\0')
+        return habit;
     return renaming[0] != '\0' ? renaming
                                : property_elsewhere(&cli->arena, properties_noun(cli), "set", word);
 }
@@ -193,13 +208,18 @@ static const char *text_other_kind(struct cli *cli, uint32_t code, const char *w
 const char *suggest_after(struct cli *cli, const char *about, uint32_t code, const char *detail)
 {
     struct nearest n = {.word = wrong_word(&cli->arena, about, code, detail)};
-    const struct candidates c = {.cli = cli, .prefix = "", .take = nearest_take, .data = &n};
+    bool is_type = code == ERROR_CLUSTER_RESOURCE_TYPE_NOT_FOUND;
+    const struct candidates c = {
+        .cli = cli, .prefix = "", .take = is_type ? take_type : nearest_take, .data = &n};
+    const char *habit = is_type ? habit_of_type(&cli->arena, n.word) : "";
     uint64_t deadline_ms = cli->deadline_ms;
     unsigned timeout_ms = cli->timeout_ms;
     const char *other_kind;
 
     if (cli->quiet || cli->command == NULL || n.word[0] == '\0')
         return "";
+    if (habit[0] != '\0')
+        return habit;
     if (code == ERROR_INVALID_PARAMETER && names_property(detail)) {
         const char *hint = text_set_otherwise(cli, n.word);
         if (hint[0] != '\0')

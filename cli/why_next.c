@@ -135,7 +135,9 @@ static unsigned tell_fencing(const struct story *s)
     if (!waits && value_number(s->group, "ending_at_ms") != 0)
         fprintf(s->out,
                 "  sooner in future with a fence device for %s (`holdfast fence --help`), or if "
-                "you lower the budget: `holdfast resource set %s TerminateBudget=TIME`\n",
+                "you lower the budget: `holdfast resource set %s TerminateBudget=TIME`\n"
+                "    (never below the time that it needs to stop; of an agent or a script, lower "
+                "StopTimeout instead)\n",
                 owner, text_field(s->a, s->group, "ending_resource"));
     return waits;
 }

@@ -4,6 +4,7 @@
 
 #include "base/text.h"
 #include "cli/call.h"
+#include "cli/obstacles.h"
 #include "cli/output.h"
 #include "cli/properties.h"
 
@@ -257,7 +258,11 @@ void why_tell_resource(struct story *s, const struct value *r)
         fprintf(s->out, "    Something within it failed%s%s.\n", failure[0] == '\0' ? "" : ": ",
                 failure);
     if (text_is_known(refused))
-        fprintf(s->out, "    It cannot come online on %s: its handler says so.\n", refused);
+        fprintf(s->out,
+                "    It cannot come online on %s: its handler says so.\n    What helps: %s.\n",
+                refused,
+                obstacles_refusal_remedy(s->a, text_field(s->a, s->group, "name"),
+                                         text_field(s->a, r, "name"), refused));
     if (text_is_known(text_field(s->a, r, "type_missing_on")))
         fprintf(s->out, "    It does not start on %s: its type %s is not installed there.\n",
                 text_field(s->a, r, "type_missing_on"), text_field(s->a, r, "type"));

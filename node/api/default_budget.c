@@ -4,7 +4,8 @@
  *
  * A new resource gets the ending time of its type. As long as its budget equals that time, the
  * budget follows the properties that the time comes from. Any other budget is the administrator's
- * choice and stays; the caller is warned if the ending time grows beyond it.
+ * choice and stays; the caller is warned if it is set below the ending time, or the ending time
+ * grows beyond it.
  *
  * A process has no ending time. It gets a budget with its first StopCommand. */
 #include <inttypes.h>
@@ -15,6 +16,11 @@
 #include "node/replica.h"
 #include "node/stop_times.h"
 #include "resources/types/types.h"
+
+/* The creator of a resource is told of a default budget that is at least this long. */
+enum { LONG_BUDGET_MS = 10000 };
+
+static const struct measure in_ms = {.unit = UNIT_MS};
 
 static const struct common_property *budget_property(void)
 {
@@ -39,16 +45,17 @@ static bool has_stop_command(struct building *b, const struct type *type, const 
            type_get_text(type, map, "StopCommand", &b->arena)[0] != '\0';
 }
 
-static void warn_too_short(struct building *b, uint32_t ending_ms, uint32_t budget_ms)
+static void warn_too_short(struct building *b, const struct type *type, uint32_t ending_ms,
+                           uint32_t budget_ms)
 {
-    static const struct measure ms = {.unit = UNIT_MS};
     struct arena *a = &b->arena;
 
     const char *text = arena_printf(
         a,
-        "%s may take %s to end, but its TerminateBudget is %s: it is killed sooner if its node "
-        "loses the lease; %s",
-        b->cmd.name, measure_text(a, &ms, ending_ms), measure_text(a, &ms, budget_ms),
+        "%s may take %s to end, but its TerminateBudget is %s: if its node loses the lease, %s; %s",
+        b->cmd.name, measure_text(a, &in_ms, ending_ms), measure_text(a, &in_ms, budget_ms),
+        type_is_member(type->name) ? "it may still run there when its group starts elsewhere"
+                                   : "it is killed sooner",
         ending_ms > budget_property()->max
             ? "no budget can be that long, so give the nodes a fence device"
             : arena_printf(a,
@@ -56,6 +63,32 @@ static void warn_too_short(struct building *b, uint32_t ending_ms, uint32_t budg
                            "that time",
                            b->cmd.name, ending_ms));
     build_warn(b, text);
+}
+
+/* Get the ending time of a resource of `type` that sets nothing but its StopTimeout. */
+static uint32_t ending_with(struct arena *a, const struct type *type, uint32_t stop_ms)
+{
+    struct property p = {
+        .name = arena_printf(a, "StopTimeout"), .type = PROPERTY_DWORD, .dword = stop_ms};
+    struct value map = properties_map(&(struct property_list){&p, 1}, NULL, a);
+
+    return type_ending_ms(type, &map);
+}
+
+static void warn_long(struct building *b, const struct type *type, uint32_t budget_ms)
+{
+    struct arena *a = &b->arena;
+    const char *shorter = "the page of its type says which properties shorten the wait; ";
+
+    if (ending_with(a, type, 1) < ending_with(a, type, budget_ms))
+        shorter = arena_printf(a,
+                               "if it needs less to stop, `holdfast resource set %s "
+                               "StopTimeout=TIME` shortens the wait; ",
+                               b->cmd.name);
+    build_warn(b, arena_printf(a,
+                               "after the loss of its node, the group waits %s for %s to end (its "
+                               "TerminateBudget); %sa fence device ends the wait sooner",
+                               measure_text(a, &in_ms, budget_ms), b->cmd.name, shorter));
 }
 
 void build_budget(struct building *b, const struct type *former, const struct type *type,
@@ -66,11 +99,16 @@ void build_budget(struct building *b, const struct type *former, const struct ty
     uint32_t before_ms = r != NULL ? type_ending_ms(former, &before) : 0;
     uint32_t after_ms = type_ending_ms(type, &after);
     uint32_t budget_ms = r != NULL ? r->terminate_budget_ms : 0;
+    const struct property *given = build_given(b, budget_property()->name);
 
-    if (build_given(b, budget_property()->name) != NULL ||
-        cluster_level(replica_cluster(b->api->config.replica)) <
-            property_level(OBJECT_RESOURCE, budget_property()->name))
+    if (cluster_level(replica_cluster(b->api->config.replica)) <
+        property_level(OBJECT_RESOURCE, budget_property()->name))
         return;
+    if (given != NULL) {
+        if (given->type == PROPERTY_DWORD && given->dword < after_ms)
+            warn_too_short(b, type, after_ms, given->dword);
+        return;
+    }
     if (after_ms != before_ms && budget_ms == capped(before_ms)) {
         add_budget(b, after_ms);
         budget_ms = capped(after_ms);
@@ -79,5 +117,7 @@ void build_budget(struct building *b, const struct type *former, const struct ty
         add_budget(b, type_get_dword(type, &after, "StopTimeout"));
     }
     if (after_ms > before_ms && after_ms > budget_ms)
-        warn_too_short(b, after_ms, budget_ms);
+        warn_too_short(b, type, after_ms, budget_ms);
+    if (r == NULL && budget_ms >= LONG_BUDGET_MS)
+        warn_long(b, type, budget_ms);
 }

@@ -37,6 +37,8 @@ static const struct {
     {{"resource", "create", "x", "--type", "t"}, "write GROUP/x", "resource create --help"},
     {{"resource", "create", "g/x"}, "needs --type TYPE", "resource create --help"},
     {{"resource", "create", "g/", "--type", "t"}, "no GROUP/NAME", "resource create --help"},
+    {{"resource", "move", "web", "n2"}, "needs --to GROUP", "`holdfast group move GROUP --to"},
+    {{"resource", "cleanup", "web"}, "`holdfast group online GROUP` forgets", "resource --help"},
     {{"resource", "show", "/r"}, "no GROUP/NAME", "resource show --help"},
     {{"resource", "maintenance", "r"}, "needs on or off", "resource maintenance --help"},
     {{"resource", "maintenance", "r", "maybe"}, "on or off", "resource maintenance --help"},

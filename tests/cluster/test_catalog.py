@@ -118,6 +118,38 @@ def test_properties_and_budget_go_by_the_kept_description(site):
     assert "port" in site.run("n3", "type", "show", kind).stdout
 
 
+def test_a_long_wait_and_a_short_budget_are_told(site):
+    kind = site.install("n2")
+    assert site.create("n1", kind, "StopTimeout=1s")[2].stderr == ""
+    _, name, done = site.create("n1", kind, "StopTimeout=2min")
+    assert "the group waits" in done.stderr and f"set {name} StopTimeout=TIME" in done.stderr
+    told = site.create("n1", "filesystem")[2].stderr
+    assert "the group waits" in told and "StopTimeout" not in told
+    short = site.run("n1", "resource", "set", name, "TerminateBudget=5s")
+    assert short.returncode == 0 and "may still run there" in short.stderr
+    assert site.run("n1", "resource", "set", name, "TerminateBudget=5min").stderr == ""
+
+
+def test_pacemakers_words_get_a_hint(site):
+    kind = site.install("n2")
+    assert "LiveMigration=on" in site.create("n1", kind, "allow-migrate=true")[2].stderr
+    assert "RestartThreshold" in site.create("n1", "dummy", "migration-threshold=3")[2].stderr
+    group, _, done = site.create("n1", "lsb:nginx")
+    assert "`systemd:nginx`" in done.stderr
+    assert "`systemd:nginx`" in site.create("n1", "service:nginx")[2].stderr
+    assert "AutoFailbackType" in site.run("n1", "group", "set", group,
+                                          "resource-stickiness=100").stderr
+    assert f"did you mean `{kind}`?" in site.create("n1", kind.split(":")[2])[2].stderr
+
+
+def test_a_resource_that_is_moved_to_a_node_points_to_its_group(site):
+    group, name, _ = site.create("n1", "dummy")
+    for moved in (name, group):
+        told = site.run("n1", "resource", "move", moved, "--to", "n2").stderr
+        assert f"try: holdfast group move {group} --to n2" in told
+    assert "no such group" in site.run("n1", "resource", "move", name, "--to", "none").stderr
+
+
 def test_an_agent_that_cannot_be_described_is_taken_with_a_warning(site):
     kind = site.install("n2", text="#!/bin/sh\nexit 1\n")
     assert "cannot be described: on n2" in site.run("n1", "type", "show", kind).stderr

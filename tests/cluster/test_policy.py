@@ -257,7 +257,29 @@ def test_what_cannot_come_online_here_goes_elsewhere():
         assert group["owner"] != "n1"
         refused = client.ask("resource.get", name="web-b")["refused"]
         assert refused == ["n1"], refused
-        assert "cannot come online" in c.cli("n1", "why", "web").stdout
+        why, cure = c.cli("n1", "why", "web").stdout, "`holdfast group online web` forgets"
+        assert "cannot come online" in why and cure in why
+        told = c.cli("n1", "group", "move", "web", "--to", "N1", check=False).stderr
+        assert "n1 is where web-b could not come online (5015" in told and cure in told
+        c.cli("n1", "group", "online", "web", "--wait")
+        c.cli("n1", "group", "move", "web", "--to", "n1")
+        client.close()
+
+
+def test_a_new_resource_is_tried_without_moving_its_group():
+    with Cluster() as c:
+        client = Client(c)
+        make(client, "web", "n1")
+        before = client.ask("resource.get", name="web-b")
+        c.cli("n1", "resource", "create", "web/new", "--type", "process", "RestartAction=none",
+              "CommandLine=/no/such/program")
+        assert c.cli("n1", "resource", "online", "new", "--wait", check=False).returncode == 1
+        group = wait_for(lambda: (g := client.group("web"))["state"] != "Pending" and g)
+        assert group["owner"] == "n1", group
+        assert client.ask("resource.get", name="web-b") == before
+        c.cli("n1", "resource", "set", "new", "CommandLine=/bin/sleep 1000")
+        c.cli("n1", "resource", "online", "new", "--wait")
+        c.cli("n1", "resource", "set", "new", "RestartAction=failover")
         client.close()
 
 

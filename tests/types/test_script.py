@@ -81,7 +81,8 @@ def test_the_budget_follows_the_stop_timeout_until_it_is_chosen(node, service):
     budget, warning = change("StopTimeout=1h")
     assert budget == 600000 and "fence device" in warning
     assert change("StopTimeout=") == (10000, "")
-    assert change("TerminateBudget=2s") == (2000, "")
+    budget, warning = change("TerminateBudget=2s")
+    assert budget == 2000 and "TerminateBudget=10000" in warning
     budget, warning = change("StopTimeout=20s")
     assert budget == 2000 and "TerminateBudget=20000" in warning
 
