@@ -16,6 +16,7 @@
 #include "resources/run/guardian.h"
 
 enum { WATCHED_MAX = 4, UNDO_GROWTH = 4, UNDO_ENOUGH_MS = 60000 };
+enum { RESERVE_PARTS = 10, RESERVE_MS_MAX = 1000 }; /* See driver_stop_ms(). */
 
 /* A process is the driver of one resource, so these are the state of the process. */
 static struct driver_message answer;
@@ -44,6 +45,16 @@ enum driver_outcome driver_say(enum driver_outcome outcome, uint32_t code, const
     va_end(arguments);
     answer.code = code;
     return outcome;
+}
+
+void driver_say_more(const char *format, ...)
+{
+    size_t len = strlen(answer.text);
+    va_list arguments;
+
+    va_start(arguments, format);
+    vsnprintf(answer.text + len, sizeof answer.text - len, format, arguments);
+    va_end(arguments);
 }
 
 void driver_progress(uint32_t wait_ms, const char *format, ...)
@@ -150,6 +161,27 @@ void driver_undo_timed_out(const struct driver *d, uint32_t stop_ms)
         longer.undo.limit_ms += 2 * longer.undo.stop_ms;
     if (longer.undo.stop_ms > old.undo.stop_ms && holds_take(d->holds, &longer))
         holds_drop_one(d->holds, &old);
+}
+
+static uint32_t reserve_ms(const struct driver *d)
+{
+    uint32_t part_ms = d->budget_ms / RESERVE_PARTS;
+
+    return part_ms < RESERVE_MS_MAX ? part_ms : RESERVE_MS_MAX;
+}
+
+uint64_t driver_due_ms(const struct driver *d)
+{
+    uint64_t end_ms = holds_lease_end_ms(d->holds), due_ms = end_ms + d->budget_ms;
+
+    return end_ms != 0 && clock_boot_ms() + reserve_ms(d) < due_ms ? due_ms : 0;
+}
+
+uint32_t driver_stop_ms(const struct driver *d, uint32_t stop_ms)
+{
+    uint64_t from_ms = clock_boot_ms() + reserve_ms(d), due_ms = driver_due_ms(d);
+
+    return due_ms > from_ms && due_ms - from_ms < stop_ms ? (uint32_t)(due_ms - from_ms) : stop_ms;
 }
 
 /* -------------------------------------------------------------------- orders */

@@ -13,7 +13,8 @@
  * 3. Announce a wait of more than DRIVER_PATIENCE_MS with driver_progress().
  *
  * After the end of the lease offline() has the TerminateBudget; with a HOLD_UNDO only three
- * quarters of it, so that clean_up() has time, too.
+ * quarters of it, so that clean_up() has time, too. A stop that keeps to driver_stop_ms() may have
+ * all of it: holds_note_timely_stop().
  *
  * A driver runs as the monitor's user and sees all processes of the machine. Its output goes to the
  * resource's log. One thread, unless the driver makes more for itself. */
@@ -74,6 +75,8 @@ int driver_main(int argc, char **argv, const struct driver_ops *ops);
 enum driver_outcome driver_say(enum driver_outcome outcome, uint32_t code, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
 #define driver_fail(code, ...) driver_say(DRIVER_FAILED, code, __VA_ARGS__)
+/* Append to the text of the answer. */
+void driver_say_more(const char *format, ...) __attribute__((format(printf, 1, 2)));
 
 /* Say what the call waits for now, and that the next message may take `wait_ms` plus
  * DRIVER_PATIENCE_MS. This counts as progress for PendingTimeout: call it once for each step, not
@@ -98,6 +101,13 @@ void driver_wake_in(uint32_t ms);
  * that is ending, and would keep it for ever. Both need a HOLD_UNDO. */
 uint32_t driver_undo_ms(const struct driver *d, uint32_t stop_ms);
 void driver_undo_timed_out(const struct driver *d, uint32_t stop_ms);
+
+/* Get when the TerminateBudget is used up, by clock_boot_ms(). 0: the lease has not ended, there is
+ * no budget, or it is too late to keep it. */
+uint64_t driver_due_ms(const struct driver *d);
+/* Get the time for a stop that begins now: `stop_ms`, or less if the budget ends before that. A
+ * little of the budget is kept for killing what a stop leaves that runs into its time-out. */
+uint32_t driver_stop_ms(const struct driver *d, uint32_t stop_ms);
 
 /* Read a property that the resource came online with; see type_get_text(). The text lives as long
  * as the call. */

@@ -15,7 +15,7 @@
 #include "resources/driver/driver.h"
 #include "resources/run/exec.h"
 
-enum { PROGRESS_MS = 60000 };
+enum { PROGRESS_MS = 60000, BUDGET_LOOK_MS = 50 };
 
 static _Noreturn void become(const struct program *p, int report, pid_t driver)
 {
@@ -55,17 +55,21 @@ static bool ends_by(pid_t child, uint64_t end_ms)
     return ended;
 }
 
-/* Like ends_by(), and announce the wait if `p` asks for that. */
-static bool ends_in_time(const struct program *p, pid_t child, uint64_t end_ms)
+/* Like ends_by(), and announce the wait and heed the budget if `p` asks for that. */
+static bool ends_in_time(const struct program *p, pid_t child, uint64_t end_ms, bool *overtaken)
 {
-    uint64_t now_ms;
+    uint64_t step_ms = p->within_budget != NULL ? BUDGET_LOOK_MS : PROGRESS_MS;
+    uint64_t now_ms, announce_ms = 0, due_ms;
 
-    if (p->progress == NULL)
-        return ends_by(child, end_ms);
-    while ((now_ms = clock_boot_ms()) < end_ms) {
-        driver_progress((uint32_t)(end_ms - now_ms), "%s", p->progress);
-        if (ends_by(child, end_ms - now_ms < PROGRESS_MS ? end_ms : now_ms + PROGRESS_MS))
+    while (!*overtaken && (now_ms = clock_boot_ms()) < end_ms) {
+        if (p->progress != NULL && now_ms >= announce_ms) {
+            driver_progress((uint32_t)(end_ms - now_ms), "%s", p->progress);
+            announce_ms = now_ms + PROGRESS_MS;
+        }
+        if (ends_by(child, end_ms - now_ms < step_ms ? end_ms : now_ms + step_ms))
             return true;
+        due_ms = p->within_budget != NULL ? driver_due_ms(p->within_budget) : 0;
+        *overtaken = due_ms != 0 && due_ms < end_ms;
     }
     return false;
 }
@@ -112,7 +116,7 @@ void program_run(const struct program *p, struct program_result *ret)
     ret->error = child < 0 ? errno : 0;
     close(report[1]);
     if (child > 0) {
-        ret->timed_out = !ends_in_time(p, child, end_ms);
+        ret->timed_out = !ends_in_time(p, child, end_ms, &ret->overtaken);
         if (ret->timed_out) {
             kill(-child, SIGKILL);
             kill(child, SIGKILL); /* The child may not have made its group yet. */
@@ -149,6 +153,8 @@ const char *program_describe(const struct program_result *r, struct arena *a)
 {
     if (r->error != 0)
         return arena_printf(a, "cannot be run: %s", strerror(r->error));
+    if (r->overtaken)
+        return "was ended, since the lease has ended and the TerminateBudget leaves it less time";
     if (r->timed_out)
         return "did not end in time";
     if (r->signal != 0)

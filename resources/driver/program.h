@@ -10,6 +10,8 @@
 
 #include "base/value.h"
 
+struct driver;
+
 enum { PROGRAM_TAIL_BYTES = 4096 };
 
 struct program {
@@ -20,11 +22,15 @@ struct program {
     /* Not NULL: announced with driver_progress(), at the start and once a minute. So the default
      * PendingTimeout does not cut a longer `limit_ms` short. */
     const char *progress;
+    /* Not NULL: the program is killed as soon as `limit_ms` is seen to reach beyond this driver's
+     * driver_due_ms(), so that the caller can run it again with the time that is left. */
+    const struct driver *within_budget;
 };
 
 struct program_result {
     int error;      /* Not 0: the errno with which it could not be started. */
     bool timed_out; /* It was killed at its limit. */
+    bool overtaken; /* With `timed_out`: it was killed earlier, for `within_budget`. */
     int status;     /* Its exit status; -1 if it has none. */
     int signal;     /* The signal that ended it, or 0. */
     /* The end of what was added to the resource's log while it ran. */

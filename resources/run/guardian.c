@@ -11,10 +11,13 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "base/clock.h"
 #include "base/error.h"
 #include "base/log.h"
 #include "base/memory.h"
 #include "resources/run/guardian_private.h"
+#include "resources/run/holds.h"
+#include "resources/run/lease_end.h"
 #include "resources/run/pid_namespace.h"
 
 enum {
@@ -209,6 +212,11 @@ void guardian_set_undo(struct guardian *g, uint32_t undo_ms)
 
 void guardian_stop(struct guardian *g, bool terminate)
 {
+    uint64_t end_ms = g->all->deadline != NULL ? atomic_load(&g->all->deadline->at_ms) : 0;
+
+    /* The guardian notes this, too, but perhaps only after the driver has begun its stop. */
+    if (g->plan.driver != NULL && end_ms != 0 && clock_boot_ms() >= end_ms)
+        holds_note_lease_end(g->plan.driver->holds_fd, end_ms);
     guardian_say(g, terminate ? GUARDIAN_TERMINATE : GUARDIAN_STOP_SOFTLY, 0);
 }
 

@@ -165,6 +165,7 @@ static void serve(struct warden *w)
             warden_tell(w, GUARDIAN_EXPIRED, w->stopping, 0);
             break;
         }
+        warden_note_lease_end(w);
         if (fds[3].revents != 0 && read(w->timer, &times, sizeof times) == sizeof times)
             w->armed_ms = 0; /* The timer fired early, or for an outdated deadline. */
         take_signals(w);

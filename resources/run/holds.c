@@ -20,7 +20,12 @@
 /* A hold lies within one page, so a process that is killed writes all of it or nothing. */
 _Static_assert(sizeof(struct hold) == 1024, "other versions read the table");
 
-enum { ORDER_BYTES_MAX = 16 << 20 };
+enum {
+    ORDER_BYTES_MAX = 16 << 20,
+    TABLE_BYTES = HOLDS_MAX * sizeof(struct hold),
+    NOTE_LEASE_END = TABLE_BYTES, /* Offsets in the file. */
+    NOTE_TIMELY_STOP = NOTE_LEASE_END + sizeof(uint64_t),
+};
 
 /* --------------------------------------------------------------------- files */
 
@@ -124,8 +129,8 @@ char **holds_left(const char *dir)
 
 static void table_read(int fd, struct hold table[HOLDS_MAX])
 {
-    if (pread(fd, table, HOLDS_FIRST_ORDER, 0) != HOLDS_FIRST_ORDER)
-        memset(table, 0, HOLDS_FIRST_ORDER); /* The file was never completed. */
+    if (pread(fd, table, TABLE_BYTES, 0) != TABLE_BYTES)
+        memset(table, 0, TABLE_BYTES); /* The file was never completed. */
     for (unsigned i = 0; i < HOLDS_MAX; i++)
         table[i].path[HOLD_PATH_BYTES - 1] = '\0';
 }
@@ -306,6 +311,41 @@ void holds_end_program(int fd)
     if (fcntl(fd, F_GETOWN_EX, &owner) == 0 && owner.type == F_OWNER_PGRP && owner.pid > 1)
         kill(-owner.pid, SIGKILL);
     holds_note_program(fd, 0);
+}
+
+/* --------------------------------------------------------------------- notes */
+
+static uint64_t note_read(int fd, off_t offset)
+{
+    uint64_t note;
+
+    return pread(fd, &note, sizeof note, offset) == sizeof note ? note : 0;
+}
+
+static bool note_write(int fd, off_t offset, uint64_t note)
+{
+    return pwrite(fd, &note, sizeof note, offset) == sizeof note;
+}
+
+void holds_note_lease_end(int fd, uint64_t at_ms)
+{
+    if (holds_lease_end_ms(fd) == 0)
+        note_write(fd, NOTE_LEASE_END, at_ms);
+}
+
+uint64_t holds_lease_end_ms(int fd)
+{
+    return note_read(fd, NOTE_LEASE_END);
+}
+
+void holds_note_timely_stop(int fd, bool runs)
+{
+    note_write(fd, NOTE_TIMELY_STOP, runs);
+}
+
+bool holds_has_timely_stop(int fd)
+{
+    return note_read(fd, NOTE_TIMELY_STOP) != 0;
 }
 
 /* -------------------------------------------------------------------- orders */

@@ -4,8 +4,8 @@
  *
  * Each life of a driven resource has a file, which monitor, guardian and driver all have open. The
  * file is in memory (/run), so it never waits for a disk, outlives all processes, and is gone after
- * a reboot, like the things that it names. It begins with the table of holds. The monitor appends
- * its orders for the driver.
+ * a reboot, like the things that it names. It begins with the table of holds and two notes about
+ * the ending. The monitor appends its orders for the driver.
  *
  * Invariant: a thing is in the table before it can do harm, and until it is gone. The driver takes
  * the hold first and makes the thing afterwards. The guardian reads the table once more after the
@@ -104,8 +104,17 @@ void holds_describe(int fd, char *text, size_t size);
 void holds_note_program(int fd, pid_t group);
 void holds_end_program(int fd);
 
+/* Note when the lease has ended, by clock_boot_ms(): the TerminateBudget counts from then. The
+ * first note stays, also if the node gets a new lease. Monitor and guardian write it. */
+void holds_note_lease_end(int fd, uint64_t at_ms);
+uint64_t holds_lease_end_ms(int fd); /* 0: the lease has not ended. */
+/* Note whether the driver runs a stop that it keeps within the budget by itself. The guardian
+ * leaves the whole budget to such a stop. */
+void holds_note_timely_stop(int fd, bool runs);
+bool holds_has_timely_stop(int fd);
+
 /* Append an order. Returns its offset, or 0 with errno. The first is at HOLDS_FIRST_ORDER. */
-enum { HOLDS_FIRST_ORDER = HOLDS_MAX * sizeof(struct hold) };
+enum { HOLDS_FIRST_ORDER = HOLDS_MAX * sizeof(struct hold) + 2 * sizeof(uint64_t) };
 uint64_t holds_append_order(int fd, const struct bytes *order);
 /* Append the order at `offset` to `ret`; false if there is none. */
 bool holds_read_order(int fd, uint64_t offset, struct bytes *ret);

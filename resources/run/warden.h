@@ -96,6 +96,8 @@ void warden_kill_everything(struct warden *w);
  * suspended machine wakes up. */
 int warden_watch_lease(struct warden *w);
 bool warden_lease_is_over(const struct warden *w);
+/* If the lease has ended, tell the driver when: holds_note_lease_end(). */
+void warden_note_lease_end(const struct warden *w);
 /* True if the lease has ended before the service began, because the disk held up the guardian. A
  * budget is for ending a service, not for starting one. */
 bool warden_is_too_late(const struct warden *w);

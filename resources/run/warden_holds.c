@@ -27,9 +27,11 @@ static void clean_up(struct warden *w, uint32_t limit_ms)
 {
     w->killing = false;
     w->undo_ms = clock_boot_ms() + limit_ms;
+    warden_note_lease_end(w);
     warden_run_beside(w, GUARDIAN_STOP);
     while (!w->killing && warden_reap(w) && !warden_has_undone(w)) {
         warden_wait_for_child(CLEAN_UP_LOOK_MS);
+        warden_note_lease_end(w);
         warden_look_at_log(w);
         warden_count_tasks(w);
     }

@@ -17,6 +17,7 @@ enum {
      * the end of the lease, it is frozen. The guardian then acts, so that the budget is left for
      * the clean-up. */
     UNDO_GRACE_MS = 100,
+    STOP_LOOK_MS = 50, /* How often the guardian looks at a driver's stop while the alarm rings. */
 };
 
 /* Get how long after the end of the lease the guardian leaves the service to the monitor. */
@@ -27,6 +28,9 @@ static uint32_t leeway_ms(const struct warden *w)
 
     if ((driver != NULL || w->plan->one_shot) && !w->stopping)
         return budget_ms < UNDO_GRACE_MS ? budget_ms : UNDO_GRACE_MS;
+    /* A stop that was told its time may do its real work last, as one that ends by force does. */
+    if (driver != NULL && w->main != 0 && holds_has_timely_stop(driver->holds_fd))
+        return budget_ms;
     /* Otherwise a stop that hangs would use up the budget, and the clean-up would come when the
      * group runs elsewhere. */
     if (driver != NULL && holds_find(driver->holds_fd, HOLD_UNDO, NULL))
@@ -65,6 +69,8 @@ int warden_watch_lease(struct warden *w)
     /* No timer would wake this guardian if a lease that is not enforced began to be. */
     if (rings && at_ms == 0)
         at_ms = clock_boot_ms() + LEASE_LOOK_MS;
+    if (rings && w->stopping && w->plan->driver != NULL && at_ms > clock_boot_ms() + STOP_LOOK_MS)
+        at_ms = clock_boot_ms() + STOP_LOOK_MS;
     if (at_ms != w->armed_ms)
         lease_end_arm(w->timer,
                       at_ms > clock_boot_ms() + LEASE_LOOK_MS ? at_ms - LEASE_LOOK_MS : at_ms);
@@ -77,6 +83,14 @@ bool warden_lease_is_over(const struct warden *w)
     uint64_t at_ms = own_deadline(w);
 
     return at_ms != 0 && clock_boot_ms() >= at_ms;
+}
+
+void warden_note_lease_end(const struct warden *w)
+{
+    uint64_t at_ms = w->deadline != NULL ? atomic_load(&w->deadline->at_ms) : 0;
+
+    if (w->plan->driver != NULL && at_ms != 0 && clock_boot_ms() >= at_ms + LEASE_GRACE_MS)
+        holds_note_lease_end(w->plan->driver->holds_fd, at_ms);
 }
 
 bool warden_is_too_late(const struct warden *w)

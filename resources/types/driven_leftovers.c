@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "base/clock.h"
 #include "base/log.h"
 #include "base/memory.h"
 #include "net/msgpack.h"
@@ -41,7 +42,7 @@ static void hold_cgroup(int holds, const char *cgroup)
     hold.kind = HOLD_CGROUP;
     if (cgroup[0] == '\0' || strlen(cgroup) >= sizeof hold.path || holds_are_empty(holds))
         return;
-    strcpy(hold.path, cgroup);
+    memcpy(hold.path, cgroup, strlen(cgroup) + 1);
     holds_take(holds, &hold);
 }
 
@@ -64,6 +65,8 @@ static void leftover_init(struct leftover *l, const char *path, const char *dir,
         msgpack_read(encoded.data, encoded.len, a, &order);
     bytes_release(&encoded);
     hold_cgroup(l->driver.holds_fd, text_in(order, "cgroup"));
+    /* The old monitor's lease is not known here, and nobody renews it meanwhile. */
+    holds_note_lease_end(l->driver.holds_fd, clock_boot_ms());
     *c = (struct handler_context){.dir = dir,
                                   .node = text_in(order, "node"),
                                   .group = text_in(order, "group"),

@@ -206,6 +206,8 @@ struct ending action_run(const struct instance *in, struct request request)
         .environment = environment(in, &request),
         .limit_ms = request.limit_ms,
         .progress = arena_printf(a, "the agent's %s", action),
+        .within_budget =
+            request.action == ACTION_STOP || request.action == ACTION_DEMOTE ? in->d : NULL,
     };
     struct program_result r;
     struct meaning m;
@@ -213,7 +215,7 @@ struct ending action_run(const struct instance *in, struct request request)
     program_run(&p, &r);
     m = meaning_of(&r);
     end = arena_printf(a, "%s %s", p.progress, program_describe(&r, a));
-    if (r.timed_out)
+    if (r.timed_out && !r.overtaken)
         end = arena_printf(a, "%s (%" PRIu32 " ms; see %s)", end, p.limit_ms,
                            limit_name(request.action));
     else if (m.words != NULL)
@@ -225,6 +227,7 @@ struct ending action_run(const struct instance *in, struct request request)
         .status = r.status,
         .outcome = m.outcome,
         .code = m.code,
+        .overtaken = r.overtaken,
         .text = reason[0] != '\0' ? arena_printf(a, "%s: %s", end, reason) : end,
     };
 }

@@ -46,6 +46,7 @@ struct ending {
     enum driver_outcome outcome;
     uint32_t code;
     const char *text; /* Action, status and the agent's reason. Lives as long as the call. */
+    bool overtaken;   /* A stop or demote was killed early: see `within_budget` of program.h. */
 };
 
 struct ending action_run(const struct instance *in, struct request request);

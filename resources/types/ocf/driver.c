@@ -111,12 +111,18 @@ static uint32_t stop_ms(void)
 }
 
 /* Demote and stop within one StopTimeout, which is the default TerminateBudget; then probe. The
- * stop follows a demote that has failed, too. */
+ * stop follows a demote that has failed, too.
+ *
+ * Invariant: a stop that ends within the time-out that it is told ends within the budget. Agents
+ * plan with that time: VirtualDomain destroys its guest only 5 s before the end. So a stop is told
+ * no more than the budget leaves, and is begun anew if the end of the lease makes its time untrue.
+ */
 static struct stop stop(bool promoted)
 {
-    uint32_t limit_ms = stop_ms();
+    uint32_t limit_ms = driver_stop_ms(resource.d, stop_ms());
     struct stop s;
 
+    holds_note_timely_stop(resource.d->holds, true);
     if (promoted) {
         uint64_t begin_ms = clock_boot_ms(), taken_ms;
 
@@ -124,8 +130,11 @@ static struct stop stop(bool promoted)
         taken_ms = clock_boot_ms() - begin_ms;
         limit_ms -= taken_ms < limit_ms / 2 ? (uint32_t)taken_ms : limit_ms / 2;
     }
-    s.stop = run(ACTION_STOP, limit_ms);
+    do
+        s.stop = run(ACTION_STOP, driver_stop_ms(resource.d, limit_ms));
+    while (s.stop.overtaken);
     s.probe = probe();
+    holds_note_timely_stop(resource.d->holds, false);
     return s;
 }
 

@@ -7,20 +7,22 @@
 #include <sysexits.h>
 #include <unistd.h>
 
+#include "base/clock.h"
 #include "base/error.h"
 #include "resources/driver/claim.h"
 #include "resources/driver/driver.h"
 #include "resources/driver/program.h"
 
-static const char *const *environment(struct driver *d)
+static const char *const *environment(struct driver *d, uint32_t time_ms)
 {
     const char **own = driver_strings(d, "Environment"), **all;
     size_t count = 0;
 
     while (own[count] != NULL)
         count++;
-    all = arena_alloc(&d->call, (count + 3) * sizeof *all);
+    all = arena_alloc(&d->call, (count + 4) * sizeof *all);
     memcpy(all, own, count * sizeof *all);
+    all[count++] = arena_printf(&d->call, "HOLDFAST_TIMEOUT_MS=%" PRIu32, time_ms);
     if (d->instruction != NULL && d->instruction->type == VALUE_UINT)
         all[count++] =
             arena_printf(&d->call, "HOLDFAST_INSTRUCTION=%" PRIu64, d->instruction->uint);
@@ -31,6 +33,22 @@ static const char *const *environment(struct driver *d)
     return all;
 }
 
+/* Get the time that `verb` really has. After the end of the lease the guardian kills offline at
+ * three quarters of the budget, and terminate has the rest. */
+static uint32_t time_for(const struct driver *d, const char *verb, uint32_t limit_ms)
+{
+    uint64_t now_ms = clock_boot_ms(), due_ms = driver_due_ms(d), kill_ms;
+
+    if (strcmp(verb, "terminate") == 0)
+        return driver_stop_ms(d, limit_ms);
+    if (strcmp(verb, "offline") != 0 || due_ms == 0)
+        return limit_ms;
+    kill_ms = due_ms - d->budget_ms / 4;
+    if (kill_ms <= now_ms)
+        return 1;
+    return kill_ms - now_ms < limit_ms ? (uint32_t)(kill_ms - now_ms) : limit_ms;
+}
+
 /* Run the script with `verb`. Returns whether it has succeeded. */
 static bool run_for(struct driver *d, const char *verb, uint32_t limit_ms,
                     struct program_result *ret)
@@ -38,7 +56,7 @@ static bool run_for(struct driver *d, const char *verb, uint32_t limit_ms,
     const char *user = driver_text(d, "User");
     const struct program script = {
         .argv = (const char *const[]){driver_text(d, "ScriptFilepath"), verb, NULL},
-        .environment = environment(d),
+        .environment = environment(d, time_for(d, verb, limit_ms)),
         .user = user[0] != '\0' ? user : NULL,
         .limit_ms = limit_ms,
         .progress = arena_printf(&d->call, "the script's %s", verb),

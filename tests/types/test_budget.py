@@ -1,0 +1,64 @@
+"""After the end of the lease, agents and scripts are told the time that they really have."""
+import os
+
+import pytest
+from hosts import DATA, cluster, wait_for
+from ocf_site import PUPPET, PUPPET_PATH, Puppet
+
+BUDGET_S, LEASE_S = 6, 3
+# As VirtualDomain with a guest that ignores the power button: it waits for most of its time-out.
+STUBBORN = """test -e $me.up || exit 0
+    echo $OCF_RESKEY_CRM_meta_timeout >>$me.told
+    sleep $((OCF_RESKEY_CRM_meta_timeout - 1000))e-3; cp /proc/uptime $me.ended"""
+SCRIPT = """#!/bin/sh
+cd /tmp; echo $HOLDFAST_TIMEOUT_MS >script.$1
+case $1 in
+online) touch script.up ;;
+offline) sleep 1000 ;;
+terminate) rm script.up ;;
+*) test -e script.up ;;
+esac
+"""
+long = pytest.mark.skipif(not os.environ.get("HOLDFAST_TEST_LONG"), reason="long: make test-types")
+
+
+def stubborn(node, stop_s):
+    puppet = Puppet(node, f"StopTimeout={stop_s}s", f"TerminateBudget={BUDGET_S}s")
+    puppet.before("stop", STUBBORN)
+    return puppet
+
+
+def seconds(uptime):
+    return float(uptime.split()[0])
+
+
+@pytest.mark.parametrize("fault", [
+    "kill -STOP $daemon",
+    pytest.param("kill -STOP $daemon $monitor", marks=long),
+    pytest.param("kill -STOP $daemon; kill -KILL $monitor", marks=long)])
+def test_a_stop_that_keeps_to_its_time_out_ends_within_the_budget(fault):
+    with cluster(1, lease_ms=LEASE_S * 1000) as (node,):
+        node.write(PUPPET_PATH, PUPPET, 0o755)
+        node.write("/tmp/script", SCRIPT, 0o755)
+        node.sh(f"""holdfast group create s; holdfast resource create s/s --type script \
+            ScriptFilepath=/tmp/script StopTimeout=100s TerminateBudget={BUDGET_S}s
+            holdfast group online s --wait""")
+        usual = stubborn(node, BUDGET_S)
+        puppets = slow, stopping, failing, starting = [stubborn(node, 100) for _ in range(4)]
+        for puppet in (usual, slow, stopping, failing):
+            puppet.online()
+        starting.before("start", "touch $me.up; sleep 1000")
+        node.holdfast("resource", "online", starting.name)
+        node.holdfast("resource", "offline", stopping.name)
+        node.holdfast("resource", "fail", failing.name)
+        for file in (starting.file("up"), stopping.file("told"), failing.file("told")):
+            wait_for(file.exists, "the action has begun")
+        begin = seconds(node.sh(f"""daemon=$(systemctl show -P MainPID holdfastd)
+            monitor=$(cat {DATA}/monitor.pid); {fault}; cat /proc/uptime"""))
+        for puppet in (usual, *puppets):
+            wait_for(lambda p=puppet: not p.file("up").exists(), "it is stopped", 30)
+            assert seconds(puppet.file("ended").read_text()) < begin + LEASE_S + BUDGET_S
+        assert len(usual.file("told").read_text().split()) == 1
+        wait_for(lambda: not node.path("/tmp/script.up").exists(), "the script has terminated")
+        if "$monitor" not in fault:
+            assert int(node.sh("cat /tmp/script.offline")) <= BUDGET_S * 750
