@@ -9,7 +9,7 @@ import sys
 import threading
 
 import pytest
-from hosts import TOP, cluster, wait_for
+from hosts import DATA, TOP, cluster, wait_for
 
 sys.path.insert(0, str(TOP / "tests/guests"))
 
@@ -216,6 +216,27 @@ def test_it_migrates_live_even_if_its_driver_crashes_meanwhile(nodes, vm):
     vm.wait("Online")
     vm.wait_until_it_counts()
     assert vm.places() == ["n2"] and vm.boots() == 1 and vm.states() == []
+
+
+def test_a_guest_whose_migration_by_its_property_fails_is_saved_and_moves(nodes, new_vm):
+    vm = new_vm("LiveMigration=on", "MigrationUri=qemu+unix:///system?socket=/tmp/nobody")
+    vm.online()
+    vm.move(nodes[1])
+    vm.wait_until_it_counts()
+    assert vm.places() == ["n2"] and vm.boots() == 1
+    assert "its live migration to n2 has failed" in vm.n1.sh(f"cat {DATA}/monitor.log")
+
+
+@long
+def test_a_node_that_stops_saves_the_guest_that_it_cannot_migrate():
+    with cluster(3) as hosts:
+        give_libvirt(hosts)
+        vm = Vm(hosts, "LiveMigration=on", "MigrationUri=qemu+unix:///system?socket=/tmp/nobody")
+        vm.online()
+        hosts[0].sh("systemctl stop holdfastd")
+        hosts[1].wait("resource", vm.name, "Online")
+        vm.wait_until_it_counts()
+        assert vm.places() in (["n2"], ["n3"]) and vm.boots() == 1
 
 
 @long

@@ -217,7 +217,8 @@ static bool has_left(struct guest *g)
             reason == VIR_DOMAIN_SHUTOFF_MIGRATED);
 }
 
-static enum driver_outcome migrate(struct guest *g, const struct state *s)
+/* If the migration has failed and has left the guest here, `*ret_why` says why. */
+static enum driver_outcome migrate(struct guest *g, const struct state *s, const char **ret_why)
 {
     const char *node = g->driver->destination;
     char error[CONNECTION_ERROR_BYTES];
@@ -229,6 +230,7 @@ static enum driver_outcome migrate(struct guest *g, const struct state *s)
         qemu_turn_off(&g->qemu);
     if (!sent && !qemu_has_ended(&g->qemu, 0)) {
         state_abandon(s);
+        *ret_why = arena_printf(&g->driver->call, "%s", error);
         return stays(ERROR_RESOURCE_FAILED,
                      "cannot migrate the guest to %s: %s; it runs on: check MigrationUri and "
                      "libvirt there, or move with save",
@@ -236,6 +238,8 @@ static enum driver_outcome migrate(struct guest *g, const struct state *s)
     }
     state_read(s, &files);
     if (files.newest[STATE_MOVED].path == NULL) { /* Otherwise a former driver has done all. */
+        if (moving->path == NULL && !sent)        /* A former driver may have saved it instead. */
+            *ret_why = "it was given up";
         if (moving->path == NULL || !(sent || has_left(g)))
             return driver_fail(ERROR_RESOURCE_FAILED,
                                "the guest ended before it had migrated, and will boot anew: %s",
@@ -260,7 +264,8 @@ static enum action action_of(const struct guest *g)
     return (enum action)newest_number(g, "OfflineAction");
 }
 
-static enum driver_outcome stop(struct guest *g, enum action action)
+/* `*ret_why` is set only if a migration has failed and another action may follow. */
+static enum driver_outcome stop(struct guest *g, enum action action, const char **ret_why)
 {
     struct driver *d = g->driver;
     struct state s;
@@ -277,19 +282,37 @@ static enum driver_outcome stop(struct guest *g, enum action action)
         return DRIVER_FAILED;
     s = guest_state_folder(g, d->newest);
     if (s.folder[0] == '/')
-        return action == ACTION_SAVE ? save(g, &s) : migrate(g, &s);
+        return action == ACTION_SAVE ? save(g, &s) : migrate(g, &s, ret_why);
     /* A state on this node's own disk would grow old unseen while the guest runs elsewhere. */
     if (action == ACTION_SAVE && d->instruction == NULL)
         return shut_down(g, true, "; set StatePath to have it saved");
+    if (action == ACTION_MIGRATE)
+        *ret_why = "StatePath is not set";
     return stays(ERROR_CLUSTER_RESOURCE_CONFIGURATION_ERROR,
                  "cannot %s the guest without StatePath; it runs on: set StatePath to a folder "
                  "that all nodes share, or use shut-down",
                  action == ACTION_SAVE ? "save" : "migrate");
 }
 
+/* LiveMigration is a wish, not an order. The move may be one that cannot be refused, as when the
+ * node stops, and a guest that stayed online would then be killed. */
+static enum driver_outcome stop_unmigrated(struct guest *g, const char *why)
+{
+    struct driver *d = g->driver;
+    enum driver_outcome outcome;
+    const char *unused;
+
+    driver_log("cannot migrate the guest to %s, so OfflineAction applies: %s", d->destination, why);
+    outcome = stop(g, (enum action)newest_number(g, "OfflineAction"), &unused);
+    driver_say_more("; its live migration to %s has failed: %s", d->destination, why);
+    return outcome;
+}
+
 enum driver_outcome guest_stop(struct guest *g)
 {
     struct driver *d = g->driver;
+    enum driver_outcome outcome;
+    const char *why = NULL;
 
     if (!holds_find(d->holds, HOLD_PROCESS, NULL))
         return DRIVER_DONE; /* The clean-up ends what libvirtd may still be starting. */
@@ -297,5 +320,8 @@ enum driver_outcome guest_stop(struct guest *g)
         return turn_off(g, "ended before it had run");
     watch_resume(false);
     /* The guardian drops the hold. Until then it tells a later driver that there was a guest. */
-    return stop(g, action_of(g));
+    outcome = stop(g, action_of(g), &why);
+    if (why != NULL && (d->instruction == NULL || d->instruction->type != VALUE_UINT))
+        return stop_unmigrated(g, why);
+    return outcome;
 }
