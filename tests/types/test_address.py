@@ -187,7 +187,7 @@ def test_it_is_removed_whoever_is_killed(node, victims):
     address.do("online", "Online")
     node.holdfast("resource", "set", address.name, "Address=fd99::ffff")  # For a restart.
     pids = " ".join(str(pid) for pid in node.pids(victims.replace("NAME", address.name)))
-    node.sh(f"kill -STOP {pids}; kill -KILL {pids}")
+    node.sh(f"kill -STOP {pids} || :; kill -KILL {pids} || :")  # Some end by themselves.
     wait_for(lambda: not address.is_there(), "it is removed")
     node.wait("node", "n1", "Up")
 

@@ -396,6 +396,6 @@ def test_it_is_ended_after_all_of_holdfast_was_killed(node, disk, mount):
     mount.do("online", "Online")
     mount.spawn('cd "$D"; exec nap')
     pids = " ".join(map(str, node.pids("holdfast-monitor|hf-guardian|drivers/filesystem")))
-    node.sh(f"kill -STOP {pids}; kill -KILL {pids} || true")  # One may end with another.
+    node.sh(f"kill -STOP {pids} || :; kill -KILL {pids} || :")  # Some end by themselves.
     wait_for(lambda: not mount.naps(), "its user is killed")
     node.wait("node", "n1", "Up")

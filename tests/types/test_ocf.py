@@ -139,7 +139,7 @@ def test_it_is_stopped_before_it_starts_again_when_holdfast_is_killed(node, vict
     puppet.online()
     daemons = puppet.daemons()
     pids = " ".join(str(pid) for pid in node.pids(victims))
-    node.sh(f"kill -STOP {pids}; kill -KILL {pids} || true")  # One may end with another.
+    node.sh(f"kill -STOP {pids} || :; kill -KILL {pids} || :")  # Some end by themselves.
     wait_for(lambda: puppet.calls().count("start") == 2, "it is started again", 60)
     assert [c for c in puppet.calls() if c.startswith("st")] == ["start", "stop", "start"]
     assert not set(daemons) & set(puppet.daemons())

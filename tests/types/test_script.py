@@ -192,7 +192,7 @@ def test_what_it_has_left_is_undone_whoever_is_killed(node, service, victims):
     service.online()
     daemons = service.daemons()
     pids = " ".join(str(pid) for pid in node.pids(victims.replace("NAME", service.name)))
-    node.sh(f"kill -STOP {pids}; kill -KILL {pids} || true")  # One may end with another.
+    node.sh(f"kill -STOP {pids} || :; kill -KILL {pids} || :")  # Some end by themselves.
     wait_for(lambda: "terminate" in service.calls(), "it is terminated")
     assert not set(daemons) & set(service.daemons())
     node.wait("node", "n1", "Up")
@@ -220,7 +220,7 @@ def test_a_node_whose_new_monitor_cannot_end_a_leftover_says_so(node, service):
     service.online()
     service.file("terminate").write_text("exit 1")
     pids = " ".join(str(pid) for pid in node.pids("holdfast-monitor|hf-guardian|drivers/script"))
-    node.sh(f"kill -STOP {pids}; kill -KILL {pids} || true")  # One may end with another.
+    node.sh(f"kill -STOP {pids} || :; kill -KILL {pids} || :")  # Some end by themselves.
     wait_for(lambda: "must first end" in node.machine.try_run("holdfast", "why", "n1").stdout,
              "it says why it has no monitor")
     service.file("terminate").unlink()
@@ -251,7 +251,7 @@ def test_a_node_says_no_goodbye_while_its_new_monitor_ends_a_leftover():
         service.file("terminate").write_text("exit 1")
         victims = node.pids("holdfast-monitor|hf-guardian|drivers/script")
         pids = " ".join(str(pid) for pid in victims)
-        node.sh(f"kill -STOP {pids}; kill -KILL {pids} || true")
+        node.sh(f"kill -STOP {pids} || :; kill -KILL {pids} || :")  # Some end by themselves.
         wait_for(lambda: "terminate" in service.calls(), "the new monitor tries to end it")
         node.sh("systemctl stop --no-block holdfastd")
 

@@ -264,7 +264,7 @@ def test_it_ends_when_the_monitor_is_killed_or_the_guardian_too(node):
     u.online()
     pids = wait_for(u.pids, "it runs again")
     everybody = " ".join(str(pid) for pid in node.pids("holdfast-monitor|hf-guardian|drivers/"))
-    node.sh(f"kill -STOP {everybody}; kill -KILL {everybody}")
+    node.sh(f"kill -STOP {everybody} || :; kill -KILL {everybody} || :")  # Some end by themselves.
     wait_for(lambda: u.pids() != pids, "the next monitor kills it")
 
 
