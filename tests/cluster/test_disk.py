@@ -69,7 +69,7 @@ def test_full_disk_under_load_loses_nothing(victim_leads):
             raft = c.dir / victim / "raft"
             try:
                 # libraft has prepared segments: only behind them the disk is full.
-                wait_for(lambda: not any(used_bytes(f) == 0 for f in raft.glob("open-*")), 60)
+                wait_for(lambda: not any(is_unused(f) for f in raft.glob("open-*")), 60)
                 goal = len(acknowledged) and progress.ask("cluster.status")["index"] + 200
                 wait_for(lambda: progress.ask("cluster.status")["index"] > goal, 40,
                          lambda: progress.ask("cluster.status")["index"])
@@ -137,6 +137,13 @@ def used_bytes(path):
         return len(path.read_bytes().rstrip(b"\0"))
     except FileNotFoundError:
         return 1  # Closed and renamed meanwhile: it was used.
+
+
+def is_unused(path):
+    """Reads only its beginning: whole segments would keep a writer in this process waiting."""
+    with contextlib.suppress(FileNotFoundError), open(path, "rb") as f:
+        return not any(f.read(64))
+    return False  # Closed and renamed meanwhile.
 
 
 def newest(raft, pattern):
