@@ -151,7 +151,7 @@ struct profile {
     unsigned moments;    /* 1: leaders fail at the worst moment (moment.c). */
     /* Per mille: stops at which a resource stays online; lives that end by themselves. */
     unsigned stays, ends;
-    unsigned typed;      /* 1: nodes say which types they have (installed.c). */
+    unsigned typed; /* 1: nodes say which types they have (installed.c). */
 };
 
 struct sim {

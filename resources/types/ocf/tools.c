@@ -77,8 +77,8 @@ static bool is_this_node(const char *node)
 struct access {
     const char *name, *node;
     bool lasting, deletes;
-    const char *value;  /* To write; NULL: none. */
-    const char *preset; /* A query prints this for an unset attribute; NULL: it fails. */
+    const char *value;          /* To write; NULL: none. */
+    const char *preset;         /* A query prints this for an unset attribute; NULL: it fails. */
     const char *before, *after; /* A query prints these around the value. */
 };
 
