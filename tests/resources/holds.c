@@ -42,8 +42,10 @@ static pid_t sleeper(void)
 {
     pid_t pid = fork();
 
-    while (pid == 0)
-        pause();
+    if (pid == 0) {
+        for (;;)
+            pause();
+    }
     cr_assert_eq(setpgid(pid, pid), 0);
     return pid;
 }
