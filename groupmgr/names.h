@@ -204,7 +204,7 @@ enum cause {
     CAUSE_DAEMON_RESTARTED, /* The daemon restarted within its lease: its resources kept running. */
     CAUSE_RENAMED,
     CAUSE_LAPSE_MONITOR_KILLED, /* One more reason for a lost lease: see pulse_on_crash(). */
-    /* What handlers may say besides success and failure: see outcome.h. */
+    /* Reports of handlers besides success and failure: see outcome.h. */
     CAUSE_STAYED_ONLINE,  /* A resource could not be stopped, and runs on. */
     CAUSE_MUST_NOT_STAY,  /* A resource could not be stopped, and is terminated. */
     CAUSE_ENDED_ITSELF,   /* A resource has stopped by itself, in good order. */

@@ -288,7 +288,7 @@ struct resource {
     bool embedded_failure;       /* Something within it failed; only while it is Online. */
     uint32_t status_code;        /* Result of the last operation: 0 or why it failed. */
     const char *status_text;     /* The handler's words; may be NULL. */
-    char *obstacle;              /* Its owner is ending it, and waits for this; NULL: nothing. */
+    char *obstacle;              /* Reason why the resource cannot end yet; NULL: none. */
     struct resource **providers; /* Resources that it depends on, each once. */
     unsigned provider_count;
     uint32_t *expression; /* Over `providers`; NULL: all of them. */

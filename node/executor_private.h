@@ -27,8 +27,8 @@ struct local {
     bool embedded_failure;
     enum { TOLD_NOTHING, TOLD_FAILED, TOLD_WELL } embedded_told; /* Last report of this life. */
     bool unwatched;
-    bool ended;     /* It has stopped by itself. */
-    char *obstacle; /* What its end waits for; NULL: nothing. */
+    bool ended;     /* The resource has stopped by itself. */
+    char *obstacle; /* Reason why the resource cannot end yet; NULL: none. */
     char *text;
     long pid;
     uint64_t ordered;    /* Life of the last order to the monitor; 0: none. */

@@ -49,7 +49,7 @@ struct monitor_resource {
     bool embedded_failure; /* Runs, but something within it failed: see `text`. */
     bool unwatched;        /* Health checks are paused: monitor_watch(). */
     bool ended;            /* In OFFLINE: it has stopped by itself, in good order. */
-    const char *obstacle;  /* It is being ended, and waits for this; NULL: it does not wait. */
+    const char *obstacle;  /* Reason why the resource cannot end yet; NULL: none. */
 };
 
 enum { MONITOR_OBSTACLE_BYTES_MAX = 800 };

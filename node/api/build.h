@@ -16,7 +16,7 @@ struct type_found;
 struct building {
     struct api *api;
     const struct value *params; /* Checked by method_check(). */
-    const struct type_found *found; /* What a search for the resource's type found; NULL: none. */
+    const struct type_found *found; /* Result of the search for the type; NULL: no search. */
     struct arena arena;         /* The caller releases it. */
     struct command cmd;
     enum object_kind object; /* Kind of object whose common properties the call sets; 0: none. */

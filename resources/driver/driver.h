@@ -35,8 +35,8 @@ struct driver {
     uint64_t id;
     uint64_t token;                 /* Fencing token of the group. */
     uint32_t budget_ms;             /* TerminateBudget. */
-    const struct value *properties; /* Those that it came online with. */
-    const struct value *newest;     /* Those of now, in offline(); otherwise the same. */
+    const struct value *properties; /* The properties that the resource came online with. */
+    const struct value *newest;     /* The current properties in offline(); else `properties`. */
     /* The instruction for this type in the call's property list, a number or a text; NULL: none. */
     const struct value *instruction;
     /* In offline(): the node that the group moves to, and its host; NULL if it does not move. */

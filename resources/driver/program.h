@@ -29,9 +29,9 @@ struct program {
 
 struct program_result {
     int error;      /* Not 0: the errno with which it could not be started. */
-    bool timed_out; /* It was killed at its limit. */
+    bool timed_out; /* The program was killed at its time limit. */
     bool overtaken; /* With `timed_out`: it was killed earlier, for `within_budget`. */
-    int status;     /* Its exit status; -1 if it has none. */
+    int status;     /* The program's exit status; -1 if it has none. */
     int signal;     /* The signal that ended it, or 0. */
     /* The end of what was added to the resource's log while it ran. */
     char tail[PROGRAM_TAIL_BYTES];

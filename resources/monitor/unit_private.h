@@ -23,7 +23,7 @@ struct unit {
     enum monitor_refusal refusal; /* In FAILED: where it is useless to try again. */
     bool may_stay;                /* In OFFLINE_PENDING: see struct monitor_stop. */
     bool ended;     /* In TERMINATING and OFFLINE: it has stopped by itself, in good order. */
-    char *obstacle; /* What its end waits for; NULL: nothing is known. */
+    char *obstacle; /* Reason why the resource cannot end yet; NULL: none is known. */
     long pid;
     uint32_t checkpoint;
 

@@ -23,7 +23,7 @@ enum cgroup_limit {
 /* A zeroed struct limits nothing. */
 struct cgroup_limits {
     char *folders[LIMIT_COUNT]; /* Owned; NULL: no such limit. */
-    const char *unified;        /* One of them, if any is of version 2. */
+    const char *unified;        /* The cgroup of version 2 among these, if there is one. */
 };
 
 const char *cgroup_limit_controller(enum cgroup_limit limit); /* "memory", "pids", "cpu" */

@@ -8,7 +8,7 @@
 
 struct mount_users {
     size_t count; /* Processes that may be ended. */
-    pid_t one;    /* One of these processes; 0: none. */
+    pid_t one;    /* A process that uses the file system; 0: none. */
     pid_t spared; /* PID 1 or a process of Holdfast that is a user, too; 0: none. */
 };
 

@@ -35,7 +35,7 @@ static char *folder_name(void)
                           : xasprintf("/dev/shm/holdfast-holds-%u", (unsigned)geteuid());
 }
 
-/* Whoever can write to the folder can have any process of this user killed. */
+/* The folder must be private: a forged hold in it would get any process of this user killed. */
 static bool is_own_folder(const char *folder)
 {
     struct stat s;

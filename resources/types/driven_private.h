@@ -20,7 +20,7 @@ struct handler {
     struct arena arena;
     struct guardian *guardian; /* NULL: none at the moment. */
     struct guardian_plan plan;
-    struct guardian_driver driver; /* Its descriptors are owned; -1: not open. */
+    struct guardian_driver driver; /* The descriptors in it are owned; -1: not open. */
     int link;                      /* The monitor's end; -1: not open. */
     uv_poll_t poll;                /* Initialized if `link` is open. */
     uv_timer_t timer;              /* The driver's patience; a delayed report or guardian. */
@@ -39,7 +39,7 @@ struct handler {
     uint64_t again_ms;
     enum handler_status failure; /* A failure that is reported from the loop, with `code`. */
     uint32_t code;
-    char text[DRIVER_TEXT_BYTES + 128]; /* What it waits for, or how it has ended. */
+    char text[DRIVER_TEXT_BYTES + 128]; /* The driver's present step, or its last answer. */
 };
 
 /* driven.c */

@@ -1,4 +1,4 @@
-/* What a monitor and a driver say to each other, over a socket of packets. Private to driven.c and
+/* The messages between a monitor and a driver, over a socket of packets. Private to driven.c and
  * resources/driver/.
  *
  * A driver is started as `PROGRAM serve` or `PROGRAM clean-up`, with the descriptors of
@@ -41,7 +41,7 @@ enum driver_outcome {
 enum driver_news {
     DRIVER_READY = 1, /* A new driver takes calls now; it has thrown away all earlier ones. */
     DRIVER_ANSWER,    /* value: enum driver_outcome; code, text */
-    DRIVER_EVENT,     /* The same, without a call. */
+    DRIVER_EVENT,     /* An outcome as in DRIVER_ANSWER, but without a call. */
     DRIVER_PROGRESS,  /* value: how many ms may pass until the next message; text */
     DRIVER_PID,       /* value */
     DRIVER_EMBEDDED,  /* value: 1 failed, 0 well again; text */

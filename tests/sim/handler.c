@@ -57,7 +57,7 @@ enum { BEGUN_SLOTS = 1024 };
 
 static struct begun begun[MACHINES_MAX + 1][BEGUN_SLOTS]; /* By machine, and by resource id. */
 static struct running *all;
-/* What handlers have said at any time, by machine and resource id: bits by enum handler_status. */
+/* Statuses that handlers have reported, by machine and resource id: bits by enum handler_status. */
 static unsigned said[MACHINES_MAX + 1][BEGUN_SLOTS];
 static struct token *tokens;
 static struct {

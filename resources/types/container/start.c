@@ -147,7 +147,7 @@ static enum driver_outcome start_with(struct driver *d, const json_t *spec)
     if (!a.ok)
         return engine_fail(&a, "look for the container");
     if (match == SPEC_FOREIGN || (runs && match == SPEC_SAME_RESOURCE))
-        /* One that runs may be the same service, started by hand on the same data. */
+        /* A running container may be the same service, started by hand on the same data. */
         return driver_say(runs ? DRIVER_NOWHERE : DRIVER_NOT_HERE, ERROR_ALREADY_EXISTS,
                           "there is a container %s that this node has not made for this resource; "
                           "remove it, or set ContainerName",

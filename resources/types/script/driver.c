@@ -126,7 +126,7 @@ static enum driver_outcome script_online(struct driver *d)
         return driver_say(DRIVER_NOT_HERE, error_from_errno(r.error), "%s %s%s",
                           driver_text(d, "ScriptFilepath"), program_describe(&r, &d->call),
                           driver_text(d, "User")[0] != '\0' ? "; or its User is unknown here" : "");
-    if (r.status < 0) /* It may run already, and must not be started twice. */
+    if (r.status < 0) /* The service may run already, and must not be started twice. */
         return say(d, DRIVER_FAILED, "is-alive", &r);
     /* The clean-up may have to run two verbs. */
     uint64_t limit_ms =
