@@ -58,6 +58,7 @@ CLIENTNET := $(call objects,$(addprefix net/,client.c client_connect.c facing.c 
 LIBS_BASE    := -lm
 LIBS_CLIENT  := -lmsgpackc
 LIBS_NET     := -luv -lmsgpackc
+LIBS_TLS     := -lgnutls
 LIBS_NODE    := -lraft -linih -lz
 
 # Each folder of resources/types/ with a driver.c makes a driver. Its file libs, if it has one,

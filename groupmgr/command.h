@@ -3,6 +3,7 @@
 #define HOLDFAST_GROUPMGR_COMMAND_H
 
 #include "base/value.h"
+#include "groupmgr/access.h"
 #include "groupmgr/objects.h"
 
 /* ------------------------------------------------------------------- flags
@@ -166,6 +167,7 @@ struct command {
     /* Last stamp at which a client's call may be applied. It is CALL_MS_MAX later than a stamp that
      * the cluster had reached before the call was sent. 0: no limit (before CALL_UNTIL_LEVEL). */
     uint64_t until_ms;
+    struct author by; /* Since ACCESS_LEVEL: who made the call. */
     const char *name; /* Of the group, resource, node or device that a client names; of the
                        * cluster; NODE_UP, NODE_JOIN: of the node. */
     union {
@@ -232,6 +234,10 @@ struct command {
             struct level_range levels;
             const char *address;
             const char *disk;
+            /* Since ACCESS_LEVEL. A secured cluster needs the key, and `by` is then AUTHOR_GUEST
+             * with the invitation, unless the founders' secret may add nodes. */
+            struct key_id key;
+            struct invitation_id invitation;
         } join;
         struct { /* NODE_UP. */
             uint32_t node;
@@ -284,6 +290,27 @@ struct command {
             uint64_t incarnation;
             struct report_list reports;
         } report;
+
+        struct {             /* ACCESS_SET: `name` is that of a struct access_entry. */
+            uint32_t change; /* enum access_change. */
+        } access;
+        struct { /* INVITATION_CREATE: `name` is the guest's. INVITATION_REVOKE: only `id`. */
+            struct invitation_id id;
+            uint32_t role; /* enum invitation_role. */
+            uint32_t valid_s;
+            struct invitation_secrets secrets;
+        } invite;
+        struct { /* USER_JOIN: a guest becomes the user that the invitation names. */
+            struct invitation_id invitation;
+            struct key_id key;
+        } user_join;
+        struct { /* NODE_KEYS: the keys of a node from now on. */
+            uint32_t node;
+            struct key_id keys[NODE_KEYS_MAX];
+        } node_keys;
+        struct {         /* CLUSTER_SECURE. */
+            uint32_t on; /* 1 secure, 0 open again. */
+        } secure;
 
         struct { /* FENCE_LEVEL. */
             uint32_t level;

@@ -12,12 +12,21 @@
 #include "net/address.h"
 
 struct client;
+struct tls_key;
+struct tls_peer;
 
 /* Connect within `timeout_ms`. Returns 0 with a client to close, or an error code, mostly
  * RPC_S_SERVER_UNAVAILABLE (1722). With an error, *ret_why is a text to free that says what was
  * tried; `ret_why` may be NULL. */
 uint32_t client_open(const struct address *address, unsigned timeout_ms, struct client **ret,
                      char **ret_why);
+/* Connect as client_open() does, and shake hands within the same time, showing `key` (net/tls.h).
+ * The caller judges client_tls() before it sends anything secret. ERROR_NOT_SUPPORTED: the server
+ * does not speak TLS. */
+uint32_t client_open_tls(const struct address *address, struct tls_key *key, unsigned timeout_ms,
+                         struct client **ret, char **ret_why);
+/* Get what the TLS handshake has proved; NULL for a plain connection. */
+const struct tls_peer *client_tls(const struct client *c);
 void client_close(struct client *c); /* NULL is fine. */
 
 /* Call and wait for the answer, at most `timeout_ms` (ERROR_TIMEOUT). `params` is as in rpc_call().

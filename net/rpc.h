@@ -32,6 +32,8 @@
 struct rpc_server;
 struct rpc_conn;
 struct rpc_request;
+struct tls_key;
+struct tls_peer;
 
 struct rpc_limits {
     size_t frame_bytes_max; /* 0: 4 MiB. */
@@ -73,6 +75,10 @@ uint32_t rpc_server_open(uv_loop_t *loop, const struct address *address, mode_t 
                          void (*accepted)(struct rpc_conn *c, void *data), void *data,
                          struct rpc_server **ret);
 uint16_t rpc_server_port(const struct rpc_server *s);
+/* Let new TCP connections speak TLS (net/tls.h), and show them `key`; the server holds it. The
+ * first byte of a connection tells whether it is TLS or plain. So `accepted` cannot know that yet:
+ * ask rpc_conn_tls() when the first message has arrived. */
+void rpc_server_set_key(struct rpc_server *s, struct tls_key *key);
 /* Stop listening and close all connections of the server, each with closed(); `s` is freed once the
  * loop has run. A Unix socket's file is removed. */
 void rpc_server_close(struct rpc_server *s);
@@ -92,6 +98,9 @@ struct rpc_dial_options {
      * and the connect share `connect_timeout_ms`. */
     unsigned lookup_timeout_ms;
     unsigned user_timeout_ms;
+    /* Speak TLS and show this key; NULL: plain. The dial holds the key. `done` is called after the
+     * handshake. The caller judges rpc_conn_tls() before it sends anything secret. */
+    struct tls_key *key;
 };
 /* A `lookup_timeout_ms` for callers that dial until they succeed. The limit is long because a
  * resolver waits 5 s for each dead name server. */
@@ -122,6 +131,11 @@ size_t rpc_conn_waiting(const struct rpc_conn *c);
 long rpc_conn_uid(const struct rpc_conn *c);      /* User of a Unix peer; -1 for others. */
 long rpc_conn_pid(const struct rpc_conn *c);      /* Process of a Unix peer; 0 for others. */
 bool rpc_conn_is_local(const struct rpc_conn *c); /* Unix socket. */
+/* Get the groups of a Unix peer, as of its connect(): the primary one first. Returns how many
+ * there are; 0 for other peers. *ret is borrowed from `c`. */
+unsigned rpc_conn_gids(const struct rpc_conn *c, const uint32_t **ret);
+/* Get what the TLS handshake has proved; NULL for a plain connection. */
+const struct tls_peer *rpc_conn_tls(const struct rpc_conn *c);
 /* A pointer for the user of the connection; NULL at first. */
 void rpc_conn_set_user(struct rpc_conn *c, void *user);
 void *rpc_conn_user(const struct rpc_conn *c);

@@ -1,0 +1,29 @@
+/* The name of a public key: the SHA-256 of its SubjectPublicKeyInfo. The state lists these, and
+ * connections are judged by them. Pure; any thread. */
+#ifndef HOLDFAST_BASE_KEY_ID_H
+#define HOLDFAST_BASE_KEY_ID_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+enum { KEY_ID_BYTES = 32 };
+
+struct key_id {
+    uint8_t bytes[KEY_ID_BYTES]; /* All zero: no key. */
+};
+
+struct key_id_text {
+    char text[sizeof "sha256:" + 2 * (size_t)KEY_ID_BYTES];
+};
+
+bool key_id_is_none(const struct key_id *k);
+bool key_id_equal(const struct key_id *a, const struct key_id *b);
+/* Get "sha256:" and 64 hexadecimal digits. */
+struct key_id_text key_id_text(const struct key_id *k);
+/* Get "sha256:" and the first 16 digits, for log lines and tables. */
+struct key_id_text key_id_brief(const struct key_id *k);
+/* Read what key_id_text() wrote. Returns false for any other text. */
+bool key_id_parse(const char *text, struct key_id *ret);
+
+#endif

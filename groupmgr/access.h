@@ -1,0 +1,128 @@
+/* Who may do what: the keys of nodes, the rights of users, and invitations. Included by
+ * groupmgr.h. docs/security.md has the reasons.
+ *
+ * A cluster is open or secured. In an open cluster, a caller on TCP without a key may do
+ * everything, and each local user may read. In a secured cluster, a caller has only what the list
+ * of entries grants. In both, a denial wins over every grant. */
+#ifndef HOLDFAST_GROUPMGR_ACCESS_H
+#define HOLDFAST_GROUPMGR_ACCESS_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "base/key_id.h"
+
+struct cluster;
+
+enum { ACCESS_LEVEL = 3 }; /* The functional level that brings everything in this file. */
+
+enum {
+    ACCESS_ENTRIES_MAX = 1024,
+    INVITATIONS_MAX = 256,
+    INVITATION_VALID_S = 3 * 3600, /* Unless the inviter says otherwise. */
+    NODE_KEYS_MAX = 2,             /* A node has two keys while it changes its key. */
+};
+
+enum access { ACCESS_NONE, ACCESS_READ, ACCESS_FULL };
+
+/* ------------------------------------------------------------------ authors */
+
+enum author_kind {
+    AUTHOR_CLUSTER, /* The cluster itself; also every command of a level below ACCESS_LEVEL. */
+    AUTHOR_ROOT,    /* Root or the daemon's user, on a member's Unix socket. Never refused. */
+    AUTHOR_UNIX,    /* Another user on a member's Unix socket. */
+    AUTHOR_KEY,     /* A caller on TLS, with or without a key. */
+    AUTHOR_PLAIN,   /* A caller on TCP without TLS. */
+    AUTHOR_GUEST,   /* A caller that has proved an invitation or the founders' secret. */
+    AUTHOR_KIND_END
+};
+
+/* A caller, as the node that it called has authenticated it. Pointers are borrowed. */
+struct author {
+    enum author_kind kind;
+    uint32_t node;        /* The node that was called. */
+    const char *address;  /* From where the caller came; NULL: through the Unix socket. */
+    uint32_t uid;         /* AUTHOR_ROOT, AUTHOR_UNIX. */
+    const uint32_t *gids; /* AUTHOR_UNIX. */
+    unsigned gid_count;
+    struct key_id key;   /* AUTHOR_KEY, AUTHOR_GUEST. */
+    const char *subject; /* AUTHOR_KEY: as vouched for by an authority; else NULL. */
+};
+
+/* Get what `who` may do. cluster_apply() asks the same of each command's author, so a call that is
+ * on its way when its caller loses the right is refused with ERROR_ACCESS_DENIED. */
+enum access cluster_access(const struct cluster *c, const struct author *who);
+
+struct author_text {
+    char text[256];
+};
+/* Get the name under which `who` is shown and can be granted access: "ops", "uid:1000". */
+struct author_text author_name(const struct cluster *c, const struct author *who);
+/* Get the sentence, with its remedy, that tells `who` why it lacks `needed`. */
+struct author_text author_refusal(const struct cluster *c, const struct author *who,
+                                  enum access needed);
+
+/* ------------------------------------------------------------------ entries */
+
+struct access_entry {
+    char *name;        /* "ops" (a user with a key), "uid:1000", "gid:27", "subject:CN=ops". */
+    struct key_id key; /* Of a user with a key. */
+    enum access granted;
+    bool denied;
+};
+
+enum access_change { ACCESS_GRANT_READ = 1, ACCESS_GRANT_FULL, ACCESS_DENY, ACCESS_REMOVE };
+
+bool cluster_is_secured(const struct cluster *c);
+/* Walk the entries by name. Start with NULL; NULL is the end. */
+const struct access_entry *cluster_next_access(const struct cluster *c,
+                                               const struct access_entry *after);
+/* Get the index of the last command that changed an entry, a key of a node, or whether the cluster
+ * is secured; 0: none has. */
+uint64_t cluster_access_index(const struct cluster *c);
+
+/* ------------------------------------------------------------ keys of nodes */
+
+/* The keys of a server of the raft configuration. A founder has keys before it is first up. The
+ * command that evicts a node removes its keys. No key is listed twice, for nodes or for users. */
+struct node_keys {
+    uint32_t node;
+    struct key_id keys[NODE_KEYS_MAX]; /* keys[1] is none, except during a change of key. */
+};
+
+const struct node_keys *cluster_node_keys(const struct cluster *c, uint32_t node); /* Or NULL. */
+/* Walk by node id. Start with NULL; NULL is the end. */
+const struct node_keys *cluster_next_node_keys(const struct cluster *c,
+                                               const struct node_keys *after);
+
+/* -------------------------------------------------------------- invitations */
+
+enum invitation_role { INVITE_NODE = 1, INVITE_READER, INVITE_ADMINISTRATOR };
+
+struct invitation_id {
+    uint8_t bytes[16]; /* All zero: none. */
+};
+
+/* What the state keeps of a token (net/proof.h). It is not enough to join with. */
+struct invitation_secrets {
+    uint8_t guest_digest[32]; /* Digest of what the guest must show. */
+    uint8_t member_key[32];   /* With this, a member proves to the guest that it is one. */
+};
+
+struct invitation {
+    struct invitation_id id;
+    char *name; /* The only name that the guest may have. */
+    enum invitation_role role;
+    struct invitation_secrets secrets;
+    uint64_t until_ms;     /* On the clock of cluster_call_ms(). */
+    struct key_id used_by; /* Only this key may use it again: its answer may have been lost. */
+};
+
+/* Used and expired invitations are kept for a while, so that a refusal can say which it is. */
+const struct invitation *cluster_invitation(const struct cluster *c,
+                                            const struct invitation_id *id); /* Or NULL. */
+/* Walk in order of creation. Start with NULL; NULL is the end. */
+const struct invitation *cluster_next_invitation(const struct cluster *c,
+                                                 const struct invitation *after);
+
+#endif
