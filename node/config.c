@@ -257,6 +257,22 @@ static void check_roles(struct loading *l)
                         "at least one peer must not be a witness: witnesses run no groups");
 }
 
+static void check_identity(struct loading *l)
+{
+    static const char *const tls_keys[] = {"authority", "certificate", "key"};
+    const struct config *c = l->config;
+    bool has_tls = c->tls.authority != NULL || c->tls.certificate != NULL || c->tls.key != NULL;
+
+    for (size_t i = 0; has_tls && i < sizeof tls_keys / sizeof tls_keys[0]; i++)
+        if (config_line_of(l, "tls", tls_keys[i]) == 0)
+            config_complain(l, 0, "%s is missing in section [tls]", tls_keys[i]);
+    if ((has_tls || c->secret != NULL) && c->functional_level != 0 &&
+        c->functional_level < ACCESS_LEVEL)
+        config_complain(l, config_line_of(l, "node", "functional_level"),
+                        "functional_level %u knows no identities: with %s it must be at least %d",
+                        c->functional_level, has_tls ? "[tls]" : "a secret", ACCESS_LEVEL);
+}
+
 static void check_whole(struct loading *l)
 {
     struct config *c = l->config;
@@ -278,6 +294,7 @@ static void check_whole(struct loading *l)
         assert(code == 0); /* config_add_peer() has parsed it. */
     }
     check_timing(l);
+    check_identity(l);
     if (c->join == NULL)
         check_roles(l);
 }
@@ -380,6 +397,10 @@ void config_release(struct config *c)
     free(c->client_address);
     free(c->watchdog);
     free(c->self_fence);
+    free(c->secret);
+    free(c->tls.authority);
+    free(c->tls.certificate);
+    free(c->tls.key);
     for (unsigned i = 0; i < c->peer_count; i++) {
         free(c->peers[i].name);
         free(c->peers[i].address);

@@ -63,6 +63,11 @@ struct config {
     bool fixed_roles;     /* The leader does not choose voters. */
     bool founded;         /* The cluster was created here: do not create it again. */
     unsigned voter_grace_ms; /* A voter that is down for this long may be replaced. */
+    char *secret;            /* Path of the founders' secret; NULL: none. */
+    /* [tls]: paths of PEM files from a company's authority. All three are set, or none. */
+    struct config_tls {
+        char *authority, *certificate, *key;
+    } tls;
     /* [timing]; what is not given comes from the profile. */
     struct config_timing timing;
     char *profile;

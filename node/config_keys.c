@@ -302,6 +302,10 @@ static const struct key {
     {"node", "service_log", set_mib, FIELD(service_log_mib), false, false},
     {"fencing", "watchdog", set_path, FIELD(watchdog), false, false},
     {"fencing", "self", set_self_fence, FIELD(self_fence), false, false},
+    {"cluster", "secret", set_path, FIELD(secret), false, false},
+    {"tls", "authority", set_path, FIELD(tls.authority), false, false},
+    {"tls", "certificate", set_path, FIELD(tls.certificate), false, false},
+    {"tls", "key", set_path, FIELD(tls.key), false, false},
 };
 enum { KEY_COUNT = sizeof keys / sizeof keys[0] };
 _Static_assert((unsigned)KEY_COUNT <= CONFIG_KEYS_MAX, "each key has a place in struct loading");

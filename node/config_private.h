@@ -7,7 +7,7 @@
 
 #include "node/config.h"
 
-enum { CONFIG_KEYS_MAX = 32 };
+enum { CONFIG_KEYS_MAX = 40 };
 
 /* State of reading one file. */
 struct loading {
