@@ -14,17 +14,18 @@ static const char *right_fault(const struct request *r, char text[PARAMS_FAULT_B
     const struct caller *c = r->caller;
 
     switch (m->right) {
-    case RIGHT_ANYBODY:
+    case RIGHT_NONE:
+    case RIGHT_READ:
         break;
     case RIGHT_FULL:
     case RIGHT_STRANGER:
-        if (c->has_full_access)
+        if (c->author.kind != AUTHOR_UNIX)
             break;
         snprintf(text, PARAMS_FAULT_BYTES, "%s needs full access: be root or the daemon's user",
                  m->does == CHANGES ? "changing the cluster" : m->name);
         return text;
     case RIGHT_LOCAL:
-        if (c->is_local && c->has_full_access)
+        if (c->author.kind == AUTHOR_ROOT)
             break;
         return "run `holdfast cluster recover` on the machine of a node that is left, as root or "
                "as the daemon's user: it works only through the Unix socket";

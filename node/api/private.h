@@ -5,6 +5,7 @@
 #include "base/value.h"
 #include "net/rpc.h"
 #include "node/api.h"
+#include "node/api/journal.h"
 #include "node/api/list.h"
 #include "node/api/request.h"
 #include "node/api/views.h"
@@ -39,6 +40,7 @@ struct api {
     struct lent_client to_lend[LENT_CLIENTS_MAX]; /* Not lent at the moment. */
     unsigned to_lend_count;
     struct lists lists;
+    struct journal *journal;
     bool digesting;                   /* A digest is being made (digest.c). */
     struct digest_query *digest_next; /* For calls that came meanwhile; NULL: none. */
     unsigned rehearsals;              /* Rehearsals under way in other threads (whatif.c). */
@@ -55,6 +57,9 @@ static inline struct view api_view(const struct api *a, struct cluster *cluster)
                          a->config.file, a->config.replica, a->config.exposure, a->config.marks,
                          a->config.gap,  a->config.peers,   a->config.aio_room};
 }
+
+/* caller.c: write to the journal what the caller of `r` has tried, and how it ended. */
+void api_journal(const struct request *r, enum journal_kind kind, const char *outcome);
 
 unsigned api_timeout(const struct value *params);
 /* Get the code to answer with after relay_read() has given `code`. `message` gets an explanation,

@@ -6,16 +6,18 @@
 #include <stdint.h>
 
 #include "base/value.h"
+#include "groupmgr/access.h"
 #include "net/rpc.h"
 
 struct api;
 
 /* The caller. There is one for each connection. */
 struct caller {
-    const char *address; /* For the log. Borrowed from the connection. */
-    bool is_local;       /* The caller came through this machine's Unix socket. */
-    bool has_full_access;
-    bool is_node;      /* The caller has sent peer.hello, */
+    /* Who calls, as the connection proves it. Its pointers are borrowed from the connection. */
+    struct author author;
+    const char *address;        /* For the log; never NULL. Borrowed from the connection. */
+    const struct tls_peer *tls; /* NULL: the connection is plain. */
+    bool is_node;               /* The caller's peer.hello was accepted, */
     uint32_t node_id;  /* with this node id, */
     uint32_t lease_ms; /* the lease_ms of its configuration file, */
     uint32_t level;    /* and the highest functional level that it knows; 0: not sent. */

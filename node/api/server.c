@@ -18,7 +18,7 @@
 #include "node/peers.h"
 #include "node/replica.h"
 
-enum { SOCKET_MODE = 0666 }; /* Everybody may read; only some may change: has_full_access(). */
+enum { SOCKET_MODE = 0666 }; /* Everybody may connect: each call is judged (dispatch.c). */
 
 bool api_tell_refusal(const struct api *a, char *message, size_t size)
 {
@@ -63,11 +63,17 @@ unsigned api_timeout(const struct value *params)
 
 /* ---------------------------------------------------------------- connections */
 
-static bool has_full_access(const struct rpc_conn *conn)
+static struct author author_of(const struct api *a, const struct rpc_conn *conn)
 {
-    long uid = rpc_conn_uid(conn);
+    struct author who = {.kind = AUTHOR_PLAIN, .node = a->config.self};
 
-    return !rpc_conn_is_local(conn) || uid == 0 || uid == (long)geteuid();
+    if (!rpc_conn_is_local(conn)) {
+        who.address = rpc_conn_peer(conn);
+        return who;
+    }
+    who.uid = (uint32_t)rpc_conn_uid(conn);
+    who.kind = who.uid == 0 || who.uid == geteuid() ? AUTHOR_ROOT : AUTHOR_UNIX;
+    return who;
 }
 
 static void on_accepted(struct rpc_conn *conn, void *data)
@@ -77,9 +83,7 @@ static void on_accepted(struct rpc_conn *conn, void *data)
 
     c->api = a;
     c->rpc = conn;
-    c->caller = (struct caller){.address = rpc_conn_peer(conn),
-                                .is_local = rpc_conn_is_local(conn),
-                                .has_full_access = has_full_access(conn)};
+    c->caller = (struct caller){.author = author_of(a, conn), .address = rpc_conn_peer(conn)};
     c->next = a->connections;
     c->at = &a->connections;
     if (c->next != NULL)
@@ -188,6 +192,7 @@ uint32_t api_open(const struct api_config *config, struct api **ret, char **ret_
     if (code != 0)
         goto failed;
     lists_open(a);
+    a->journal = journal_open(config->loop);
     *ret = a;
     return 0;
 
@@ -205,6 +210,7 @@ void api_close(struct api *a)
 {
     a->closing = true;
     lists_close(a);
+    journal_close(a->journal);
     rpc_server_close(a->unix_server);
     rpc_server_close(a->tcp_server);
     if (a->reached_server != NULL)
@@ -214,5 +220,6 @@ void api_close(struct api *a)
 void api_free(struct api *a)
 {
     assert(a->connections == NULL);
+    journal_free(a->journal);
     free(a);
 }

@@ -17,14 +17,17 @@ struct query;
 struct request;
 struct view;
 
-/* Who may make a call. */
+/* Who may make a call. cluster_access() says who has read or full access (groupmgr/access.h). */
 enum right {
-    RIGHT_ANYBODY, /* Every caller that can connect. */
-    RIGHT_FULL,    /* On the Unix socket root and the daemon's user; on TCP everybody. */
-    RIGHT_LOCAL,   /* Callers on the Unix socket that have RIGHT_FULL. */
-    /* Calls between nodes. */
-    RIGHT_STRANGER, /* A caller with RIGHT_FULL that says which node it is, or wants to be. */
-    RIGHT_KNOWN,    /* A node that has sent peer.hello. */
+    RIGHT_NONE, /* Every caller that can connect. The handler decides what a stranger is told. */
+    RIGHT_READ,
+    RIGHT_FULL,
+    RIGHT_LOCAL, /* Root and the daemon's user, on the Unix socket. */
+    /* Calls between nodes. In a secured cluster, no access that a user has gives any of them. */
+    RIGHT_STRANGER, /* A caller that says which node it is, or wants to be. In an open cluster it
+                     * needs full access. In a secured one it needs a key that is no user's, and
+                     * the handler must judge that key: keyring_refuse(), or an invitation. */
+    RIGHT_KNOWN,    /* A node whose peer.hello was accepted. */
     RIGHT_MEMBER,   /* A known node whose build and settings fit: node_fault(). */
 };
 
