@@ -7,6 +7,7 @@ import socket
 import time
 
 from .errors import Impossible, in_words
+from .tls import Tls  # noqa: F401  (for those who call Rpc)
 
 try:
     import msgpack
@@ -28,9 +29,10 @@ class Broken(Exception):
 
 
 class Rpc:
-    """One connection. `where` is a socket path or (host, port)."""
+    """One connection. `where` is a socket path or (host, port). TCP is plain unless `tls` (a Tls)
+    says what to show and whom to trust; `key` is then the name of the key that the node showed."""
 
-    def __init__(self, where, timeout=60):
+    def __init__(self, where, timeout=60, tls=None):
         if msgpack is None:
             raise Impossible("nodes cannot be asked anything without Python's module msgpack; "
                              "install it: apt-get install python3-msgpack")
@@ -39,6 +41,10 @@ class Rpc:
         self.socket.settimeout(timeout)
         try:
             self.socket.connect(where if isinstance(where, tuple) else str(where))
+            self.key = None
+            if tls is not None and isinstance(where, tuple):
+                self.socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+                self.socket, self.key = tls.wrap(self.socket)
         except OSError as e:
             self.socket.close()
             raise Broken(in_words(e)) from e
@@ -87,9 +93,9 @@ class Rpc:
             return message[3]
 
 
-def ask(where, method, timeout=5, **params):
+def ask(where, method, timeout=5, tls=None, **params):
     """One call on a connection of its own."""
-    with contextlib.closing(Rpc(where, timeout)) as rpc:
+    with contextlib.closing(Rpc(where, timeout, tls)) as rpc:
         return rpc.call(method, **params)
 
 
