@@ -193,6 +193,30 @@ static const char *refuse_mark(uint32_t id, const char *mark, void *data)
     return c->callbacks.refuse_mark != NULL ? c->callbacks.refuse_mark(id, mark, c->data) : NULL;
 }
 
+static struct tls_key *key_for(uint32_t id, void *data)
+{
+    const struct consensus *c = data;
+
+    return c->callbacks.key_for != NULL ? c->callbacks.key_for(id, c->data) : NULL;
+}
+
+static const struct bytes *own_vouchers(void *data)
+{
+    const struct consensus *c = data;
+
+    return c->callbacks.vouchers != NULL ? c->callbacks.vouchers(c->data) : NULL;
+}
+
+static const char *refuse_key(uint32_t id, const struct tls_peer *peer,
+                              const struct value *vouchers, void *data)
+{
+    const struct consensus *c = data;
+
+    if (c->callbacks.refuse_key == NULL)
+        return NULL;
+    return c->callbacks.refuse_key(id, peer, vouchers, c->data);
+}
+
 static uint64_t own_origin(void *data)
 {
     const struct consensus *c = data;
@@ -366,6 +390,9 @@ uint32_t consensus_open(uv_loop_t *loop, const struct consensus_config *config,
         .mark = own_mark,
         .refuse_mark = refuse_mark,
         .outlived = outlived,
+        .key_for = key_for,
+        .vouchers = own_vouchers,
+        .refuse_key = refuse_key,
         .address_of = address_of,
         .data = c,
     };
@@ -632,4 +659,9 @@ void consensus_accept(struct consensus *c, struct rpc_conn *conn, struct rpc_req
                       const struct value *params)
 {
     transport_accept(c->transport, conn, request, params);
+}
+
+void consensus_judge_connections(struct consensus *c)
+{
+    transport_judge(c->transport);
 }

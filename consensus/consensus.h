@@ -24,6 +24,8 @@
 struct consensus;
 struct rpc_conn;
 struct rpc_request;
+struct tls_key;
+struct tls_peer;
 
 enum consensus_role {
     CONSENSUS_STANDBY = 0, /* Gets the log, does not vote. */
@@ -101,6 +103,15 @@ struct consensus_callbacks {
      * `disk`; for a node that sends none, refuse_mark() is not called. Both may be NULL. */
     const char *(*mark)(void *data);
     const char *(*refuse_mark)(uint32_t id, const char *mark, void *data);
+    /* key_for(): the key to dial node `id` with, borrowed; NULL: dial plain. vouchers(): what leads
+     * to this node's key (net/voucher.h), borrowed; sent as bytes, unless it is NULL or empty.
+     * refuse_key(): why the other end of a connection, dialled or accepted, is not taken as node
+     * `id`, or NULL. Its `peer` is NULL for a plain connection; its `vouchers` are NULL if the peer
+     * sent none, and whenever a connection is judged again. All three may be NULL. */
+    struct tls_key *(*key_for)(uint32_t id, void *data);
+    const struct bytes *(*vouchers)(void *data);
+    const char *(*refuse_key)(uint32_t id, const struct tls_peer *peer,
+                              const struct value *vouchers, void *data);
     /* Get the present address of node `id`. Returns NULL if the node still has the address with
      * which it was added to raft's configuration. "": the node has no address any more and must not
      * be dialled. The function may be NULL. */
@@ -245,5 +256,10 @@ bool consensus_is_changing(const struct consensus *c);
  * `request` and take the connection over, or refuse. */
 void consensus_accept(struct consensus *c, struct rpc_conn *conn, struct rpc_request *request,
                       const struct value *params);
+/* Judge raft's connections again: call it when key_for() or refuse_key() may answer otherwise. Each
+ * connection that is refused now is closed at once. One that was dialled with another key than
+ * key_for() gives now, or with none, is replaced, and serves until its successor is there. May be
+ * called from any callback but those three. */
+void consensus_judge_connections(struct consensus *c);
 
 #endif

@@ -5,16 +5,14 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/config_text.h"
 #include "base/error.h"
 #include "base/log.h"
 #include "base/memory.h"
-#include "consensus/epoch.h"
-#include "consensus/founders.h"
-#include "net/msgpack.h"
+#include "consensus/handshake.h"
+#include "consensus/lent_socket.h"
 #include "net/rpc.h"
 
-enum { TEXT_BYTES_MAX = 300, REFUSALS_LOGGED_EVERY_MS = 10000 };
+enum { REFUSALS_LOGGED_EVERY_MS = 10000 };
 
 struct transport {
     struct raft_uv_transport raft; /* `data` belongs to raft_uv. */
@@ -22,11 +20,42 @@ struct transport {
     raft_uv_accept_cb accept; /* NULL until raft listens. */
     struct attempt *attempts; /* Connections being made. */
     struct incoming *incoming;
+    struct lent *lent;
     raft_uv_transport_close_cb close_cb;
     bool closing;
     uv_async_t *closer; /* Reports the end from the loop, never from inside close. */
     uint64_t refusal_logged_ms;
 };
+
+/* A connection that raft_uv has, or had. */
+struct lent {
+    uint32_t id;
+    struct lent_socket socket;
+    struct lent *next;
+};
+
+void transport_judge(struct transport *t)
+{
+    for (struct lent **at = &t->lent, *l; (l = *at) != NULL;) {
+        if (t->closing || handshake_key_fault(&t->config, l->id, NULL, NULL) != NULL)
+            lent_socket_end(&l->socket);
+        if (lent_socket_is_open(&l->socket)) {
+            at = &l->next;
+        } else {
+            *at = l->next;
+            free(l);
+        }
+    }
+}
+
+static void lend(struct transport *t, uint32_t id, uv_stream_t *stream)
+{
+    struct lent *l = xcalloc(1, sizeof *l);
+
+    *l = (struct lent){.id = id, .socket = lent_socket_of(stream), .next = t->lent};
+    t->lent = l;
+    transport_judge(t);
+}
 
 static struct transport *transport_of(struct raft_uv_transport *t)
 {
@@ -73,6 +102,8 @@ static void attempt_end(struct attempt *a, uv_stream_t *stream)
             break;
         }
     }
+    if (stream != NULL)
+        lend(t, a->to, stream);
     free(a);
     if (t->closing && stream != NULL) {
         uv_close((uv_handle_t *)stream, (uv_close_cb)free);
@@ -86,59 +117,6 @@ static void attempt_end(struct attempt *a, uv_stream_t *stream)
 static void attempt_detached(uv_stream_t *stream, void *data)
 {
     attempt_end(data, stream);
-}
-
-static const char *mark_fault(const struct transport_config *c, uint32_t id,
-                              const struct value *said)
-{
-    const char *mark;
-
-    if (c->refuse_mark == NULL || !value_get_str(said, "mark", TEXT_BYTES_MAX, &mark))
-        return NULL;
-    return c->refuse_mark(id, mark, c->data);
-}
-
-/* Number of pairs that sink_mark() adds to the map, for sink_map(). */
-static uint32_t mark_pairs(const char *mark)
-{
-    return mark != NULL ? 1 : 0;
-}
-
-static void sink_mark(struct sink *s, const char *mark)
-{
-    if (mark != NULL)
-        sink_kv_str(s, "mark", mark);
-}
-
-static uint64_t own_origin(const struct transport_config *c)
-{
-    return c->origin != NULL ? c->origin(c->data) : 0;
-}
-
-static const char *origin_fault(const struct transport_config *c, const struct value *said)
-{
-    uint64_t origin = 0;
-
-    value_get_uint(said, "origin", &origin);
-    return origin_refusal(origin, own_origin(c));
-}
-
-/* Return what is wrong with the answer to raft.connect, or NULL: another node may have
- * answered. */
-static const char *answer_fault(const struct attempt *a, const struct value *result)
-{
-    const struct transport_config *c = &a->transport->config;
-    uint32_t id = 0;
-    const char *disk = NULL;
-
-    if (!value_get_u32(result, "id", &id) || !value_get_str(result, "disk", TEXT_BYTES_MAX, &disk))
-        return "the answer to raft.connect is malformed";
-    if (id != a->to)
-        return "another node answers at this address";
-    const char *fault = c->refuse_peer(id, disk, c->data);
-    if (fault == NULL)
-        fault = mark_fault(c, id, result);
-    return fault != NULL ? fault : origin_fault(c, result);
 }
 
 static void log_refusal(struct transport *t, uint32_t id, const char *direction, const char *where,
@@ -159,7 +137,7 @@ static void attempt_answered(uint32_t code, const char *message, const struct va
     struct attempt *a = data;
 
     if (code == 0) {
-        const char *fault = answer_fault(a, result);
+        const char *fault = handshake_answer_fault(&a->transport->config, a->to, NULL, result);
         if (fault == NULL) {
             struct rpc_conn *conn = a->conn;
             a->conn = NULL;
@@ -180,9 +158,7 @@ static void attempt_dialed(struct rpc_conn *conn, uint32_t code, void *data)
 {
     struct attempt *a = data;
     const struct transport_config *c = &a->transport->config;
-    const char *mark = c->mark != NULL ? c->mark(c->data) : NULL;
     struct bytes params = BYTES_INIT;
-    struct msgpack_sink m;
 
     a->dial = NULL;
     if (code != 0) {
@@ -190,17 +166,7 @@ static void attempt_dialed(struct rpc_conn *conn, uint32_t code, void *data)
         return;
     }
     a->conn = conn;
-    msgpack_sink_init(&m, &params);
-    sink_map(&m.sink, 8 + mark_pairs(mark));
-    sink_kv_str(&m.sink, "cluster", c->cluster);
-    sink_kv_uint(&m.sink, "id", c->id);
-    sink_kv_uint(&m.sink, "epoch", c->epoch);
-    sink_kv_str(&m.sink, "address", c->address);
-    sink_kv_str(&m.sink, "disk", c->disk);
-    sink_kv_uint(&m.sink, "to", a->to);
-    sink_kv_uint(&m.sink, "founders", c->founders);
-    sink_kv_uint(&m.sink, "origin", own_origin(c));
-    sink_mark(&m.sink, mark);
+    handshake_write_call(c, a->to, &params);
     rpc_call(conn, "raft.connect", &params, c->connect_timeout_ms, attempt_answered, a);
     bytes_release(&params);
 }
@@ -254,6 +220,8 @@ static void incoming_detached(uv_stream_t *stream, void *data)
             break;
         }
     }
+    if (stream != NULL)
+        lend(t, in->id, stream);
     if (stream != NULL && t->closing)
         uv_close((uv_handle_t *)stream, (uv_close_cb)free);
     else if (stream != NULL)
@@ -263,46 +231,11 @@ static void incoming_detached(uv_stream_t *stream, void *data)
     finish_closing(t);
 }
 
-/* Check the node that wants to connect. Returns 0, or an error code with *ret_fault. */
-static uint32_t check_caller(const struct transport *t, const struct value *params,
-                             uint32_t *ret_id, const char **ret_address, const char **ret_fault)
-{
-    const struct transport_config *c = &t->config;
-    const char *cluster = NULL, *disk = NULL;
-    uint32_t to = 0, epoch = EPOCH_FIRST;
-    uint64_t founders = 0;
-
-    value_get_u32(params, "epoch", &epoch);
-    value_get_uint(params, "founders", &founders);
-    if (!value_get_str(params, "cluster", TEXT_BYTES_MAX, &cluster) ||
-        !value_get_u32(params, "id", ret_id) || !value_get_u32(params, "to", &to) ||
-        !value_get_str(params, "address", TEXT_BYTES_MAX, ret_address) ||
-        !value_get_str(params, "disk", TEXT_BYTES_MAX, &disk))
-        *ret_fault = "the call of raft.connect is malformed";
-    else if (!config_text_equal(cluster, c->cluster))
-        *ret_fault = "the two nodes belong to different clusters";
-    else if ((*ret_fault = founders_refusal(founders, c->founders)) != NULL)
-        return ERROR_ACCESS_DENIED; /* Checked before the ids, which may mean other nodes. */
-    else if (to != c->id)
-        *ret_fault = "the node that is called is not at this address";
-    else if (*ret_id == c->id || *ret_id == 0)
-        *ret_fault = "the calling node has id 0, or that of the node it calls";
-    else if (epoch != c->epoch)
-        return epoch_refusal(epoch, c->epoch, ret_fault);
-    else if ((*ret_fault = mark_fault(c, *ret_id, params)) != NULL)
-        return ERROR_CLUSTER_NODE_NOT_MEMBER; /* With this code, the other node ends. */
-    else if ((*ret_fault = c->refuse_peer(*ret_id, disk, c->data)) == NULL)
-        *ret_fault = origin_fault(c, params);
-    return *ret_fault != NULL ? ERROR_ACCESS_DENIED : 0;
-}
-
 void transport_accept(struct transport *t, struct rpc_conn *conn, struct rpc_request *request,
                       const struct value *params)
 {
     struct bytes result = BYTES_INIT;
-    struct msgpack_sink m;
-    uint32_t id = 0;
-    const char *address = NULL;
+    struct handshake_caller caller = {0};
 
     if (t->closing || t->accept == NULL) {
         rpc_reply_error(request, ERROR_NOT_READY, NULL);
@@ -310,26 +243,20 @@ void transport_accept(struct transport *t, struct rpc_conn *conn, struct rpc_req
         return;
     }
     const char *fault = NULL;
-    uint32_t code = check_caller(t, params, &id, &address, &fault);
+    uint32_t code = handshake_judge_call(&t->config, NULL, params, &caller, &fault);
     if (code != 0) {
-        log_refusal(t, id, "from", "by this node", fault);
+        log_refusal(t, caller.id, "from", "by this node", fault);
         rpc_reply_error(request, code, fault);
         rpc_close_after_writes(conn);
         return;
     }
     struct incoming *in = xcalloc(1, sizeof *in);
     in->transport = t;
-    in->id = id;
-    in->address = xstrdup(address);
+    in->id = caller.id;
+    in->address = xstrdup(caller.address);
     in->next = t->incoming;
     t->incoming = in;
-    const char *mark = t->config.mark != NULL ? t->config.mark(t->config.data) : NULL;
-    msgpack_sink_init(&m, &result);
-    sink_map(&m.sink, 3 + mark_pairs(mark));
-    sink_kv_uint(&m.sink, "id", t->config.id);
-    sink_kv_str(&m.sink, "disk", t->config.disk);
-    sink_kv_uint(&m.sink, "origin", own_origin(&t->config));
-    sink_mark(&m.sink, mark);
+    handshake_write_answer(&t->config, &result);
     rpc_reply(request, &result);
     bytes_release(&result);
     rpc_detach(conn, incoming_detached, in);
@@ -364,6 +291,7 @@ static void transport_close(struct raft_uv_transport *raft, raft_uv_transport_cl
 
     assert(!t->closing);
     t->closing = true;
+    transport_judge(t);
     t->close_cb = cb;
     t->closer = xcalloc(1, sizeof *t->closer);
     uv_async_init(t->config.loop, t->closer, NULL);

@@ -19,11 +19,14 @@
 #include <raft/uv.h>
 #include <stdint.h>
 
+#include "base/bytes.h"
 #include "base/value.h"
 
 struct transport;
 struct rpc_conn;
 struct rpc_request;
+struct tls_key;
+struct tls_peer;
 
 struct transport_config {
     uv_loop_t *loop;
@@ -41,6 +44,11 @@ struct transport_config {
     const char *(*mark)(void *data);
     const char *(*refuse_mark)(uint32_t id, const char *mark, void *data);
     void (*outlived)(const char *message, void *data);
+    /* See consensus_callbacks for these three, too. NULL: no keys. */
+    struct tls_key *(*key_for)(uint32_t id, void *data);
+    const struct bytes *(*vouchers)(void *data);
+    const char *(*refuse_key)(uint32_t id, const struct tls_peer *peer,
+                              const struct value *vouchers, void *data);
     /* Get where to dial server `id`, whose address in raft's configuration is `known`. This node's
      * own configuration may lack the server: a leader that was added later needs answers, too.
      * NULL: dial `known`. */
@@ -56,5 +64,7 @@ void transport_free(struct transport *t); /* NULL is fine. */
 
 void transport_accept(struct transport *t, struct rpc_conn *conn, struct rpc_request *request,
                       const struct value *params);
+/* See consensus_judge_connections(). */
+void transport_judge(struct transport *t);
 
 #endif

@@ -141,7 +141,8 @@ static const struct method methods[] = {
 
     CALL("whatif.run", READ, READS, SERVE(whatif), NEEDS(LIST, "steps"), INTEGER("horizon_ms")),
 
-    CALL("raft.connect", STRANGER, READS, SERVE(raft), SPEAKER, TEXT("mark")),
+    CALL("raft.connect", STRANGER, READS, SERVE(raft), SPEAKER, TEXT("mark"), BYTES("vouchers"),
+         INTEGER("wire")),
     CALL("peer.hello", STRANGER, READS, SERVE(hello), SPEAKER, INTEGER("lease_ms"),
          INTEGER("election_ms"), INTEGER("level"), INTEGER("level_min"), TEXT("version")),
     CALL("peer.join", STRANGER, CHANGES, SERVE(join), TEXT("cluster"), TEXT("name"),

@@ -468,6 +468,11 @@ void transport_accept(struct transport *t, struct rpc_conn *conn, struct rpc_req
     abort();
 }
 
+void transport_judge(struct transport *t)
+{
+    (void)t;
+}
+
 /* ------------------------------------------------- processes of resources: handler.c */
 
 uint32_t guardians_open(uv_loop_t *loop, int lock_fd, const struct lease_end *deadline,
