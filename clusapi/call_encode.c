@@ -10,8 +10,8 @@ static void write_text(struct sink *s, const char *key, const char *text)
 
 static uint32_t count_pairs(const struct call *call, const struct call_id *id)
 {
-    const char *const texts[] = {call->name, call->node, call->group,
-                                 call->type, call->on,   call->new_name};
+    const char *const texts[] = {call->name, call->node,     call->group, call->type,
+                                 call->on,   call->new_name, call->access};
     uint32_t pairs = 1; /* timeout_ms */
     for (size_t i = 0; i < sizeof texts / sizeof texts[0]; i++)
         pairs += texts[i] != NULL;
@@ -43,6 +43,7 @@ void call_encode(const struct call *call, const struct call_id *id, unsigned tim
     write_text(s, "type", call->type);
     write_text(s, "on", call->on);
     write_text(s, "new_name", call->new_name);
+    write_text(s, "access", call->access);
     if (call->stale)
         sink_kv_bool(s, "stale", true);
     if (call->flags != 0)

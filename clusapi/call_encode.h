@@ -23,6 +23,7 @@ struct call {
     const char *type;
     const char *on; /* The resource to depend on. */
     const char *new_name;
+    const char *access;
     uint32_t flags;
     const uint8_t *instructions; /* Property list, 16-bit layout. */
     size_t instructions_len;

@@ -5,6 +5,7 @@
 
 #include "base/error.h"
 #include "base/memory.h"
+#include "clusapi/access.h"
 #include "clusapi/handle.h"
 #include "clusapi/object.h"
 #include "clusapi/session.h"
@@ -43,13 +44,17 @@ static uint32_t cluster_open(LPCWSTR name, DWORD desired, DWORD *ret_granted, vo
     struct address_list given;
     struct session *session = NULL;
 
-    uint32_t code = access_map(desired, ret_granted);
+    uint32_t code = access_check(desired);
     if (code == ERROR_SUCCESS)
         code = address_find(name, &given);
     if (code == ERROR_SUCCESS)
         code = session_open(&given, &session);
-    if (code != ERROR_SUCCESS)
+    if (code == ERROR_SUCCESS)
+        code = access_grant(session, desired, ret_granted);
+    if (code != ERROR_SUCCESS) {
+        session_release(session);
         return code;
+    }
     struct object *o = xcalloc(1, sizeof *o);
     o->kind = HANDLE_CLUSTER;
     o->may_change = (*ret_granted & CLUSAPI_CHANGE_ACCESS) != 0;

@@ -61,6 +61,7 @@ uint32_t connection_open(struct connection *c, unsigned timeout_ms)
     struct arena a = {0};
 
     assert(c->client == NULL);
+    c->refused = false;
     uint32_t code = client_open(&c->address, connect_ms, &c->client, NULL);
     if (code != ERROR_SUCCESS) {
         c->client = NULL;
@@ -68,6 +69,7 @@ uint32_t connection_open(struct connection *c, unsigned timeout_ms)
     }
     call_encode(&call, NULL, timeout_ms, &params);
     code = client_call(c->client, call.method, &params, timeout_ms, &a, &status, &message);
+    c->refused = code == ERROR_ACCESS_DENIED;
     if (code == ERROR_SUCCESS && !route_learn(c->route, &c->address, status))
         code = RPC_S_SERVER_UNAVAILABLE;
     if (code != ERROR_SUCCESS)
@@ -121,6 +123,17 @@ static void connection_turn(struct connection *c, uint64_t *backoff_ms, uint64_t
     *backoff_ms = *backoff_ms * 2 < BACKOFF_MS_MAX ? *backoff_ms * 2 : BACKOFF_MS_MAX;
 }
 
+/* Get the code of an attempt whose connection_open() has failed with `code`. An error of the
+ * connection is not an error of the call. A denial counts only at an address that has served this
+ * caller before: a local user without a login is a stranger to the other nodes, and must wait for
+ * its own. */
+static uint32_t open_failure(const struct connection *c, uint32_t code)
+{
+    if (is_transient(code) || (c->refused && route_has_answered(c->route, &c->address)))
+        return code;
+    return RPC_S_SERVER_UNAVAILABLE;
+}
+
 /* Make one attempt, at c->address; a new connection has `open_ms` to give its first answer. All
  * copies of a change have the same client id, sequence number and deadline for applying it: see
  * net/once.h. */
@@ -135,10 +148,8 @@ static uint32_t connection_attempt(struct connection *c, const struct call *call
 
     if (c->client == NULL) {
         uint32_t code = connection_open(c, attempt_ms < open_ms ? attempt_ms : open_ms);
-        /* An error of the connection is not an error of the call. */
         if (code != ERROR_SUCCESS)
-            return is_transient(code) || code == ERROR_ACCESS_DENIED ? code
-                                                                     : RPC_S_SERVER_UNAVAILABLE;
+            return open_failure(c, code);
     }
     uint32_t code = call->changing ? once_ask(once, c->client, attempt_ms, a, &message) : 0;
     if (code == 0) {
@@ -171,7 +182,7 @@ uint32_t connection_call(struct connection *c, const struct call *call, unsigned
         if (!is_transient(code) && c->client != NULL)
             return code;
         uint64_t now_ms = clock_boot_ms();
-        if (now_ms >= deadline_ms || once_is_over(&once, code)) {
+        if (now_ms >= deadline_ms || code == ERROR_ACCESS_DENIED || once_is_over(&once, code)) {
             connection_turn(c, &backoff_ms, 0); /* The next call begins with another node. */
             return once_give_up(&once, code);
         }

@@ -15,6 +15,7 @@ struct connection {
     struct route *route;    /* Borrowed, outlives the connection. */
     struct client *client;  /* NULL: not connected. */
     struct address address; /* The node connected to, or to be tried next. */
+    bool refused;           /* The last connection_open() reached a node, which denied access. */
     uint64_t id;            /* Client id: random, never 0. */
     uint64_t seq;           /* Sequence number of the last change. */
 };

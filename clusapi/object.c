@@ -6,6 +6,7 @@
 #include "base/memory.h"
 #include "base/proplist.h"
 #include "base/text.h"
+#include "clusapi/access.h"
 #include "clusapi/session.h"
 #include "clusapi/wide.h"
 
@@ -19,23 +20,6 @@ static const struct {
     [HANDLE_NODE] = {"node.get", 0}, /* A node that was set up anew is still the same node. */
     [HANDLE_RESOURCE] = {"resource.get", ERROR_RESOURCE_NOT_AVAILABLE},
 };
-
-uint32_t access_map(DWORD desired, DWORD *ret_granted)
-{
-    const DWORD full = GENERIC_WRITE | GENERIC_EXECUTE | GENERIC_ALL | MAXIMUM_ALLOWED;
-    DWORD granted = desired & CLUSAPI_ALL_ACCESS;
-
-    if ((desired & ~(full | GENERIC_READ | CLUSAPI_ALL_ACCESS)) != 0)
-        return ERROR_INVALID_PARAMETER;
-    if (desired & GENERIC_READ)
-        granted |= CLUSAPI_READ_ACCESS;
-    if (desired & full)
-        granted |= CLUSAPI_ALL_ACCESS;
-    if ((granted & CLUSAPI_READ_ACCESS) == 0)
-        return ERROR_INVALID_PARAMETER;
-    *ret_granted = granted;
-    return ERROR_SUCCESS;
-}
 
 /* Make a handle for the object that `value` describes. */
 static uint32_t object_make(const struct object *via, void *cluster, enum handle_kind kind,
@@ -80,7 +64,9 @@ void *object_open(void *cluster, enum handle_kind kind, LPCWSTR name, DWORD desi
     DWORD granted = 0;
     struct object *via = handle_get(cluster, HANDLE_CLUSTER);
 
-    uint32_t code = via != NULL ? access_map(desired, &granted) : ERROR_INVALID_HANDLE;
+    uint32_t code = via != NULL ? access_check(desired) : ERROR_INVALID_HANDLE;
+    if (code == ERROR_SUCCESS)
+        code = access_grant(via->session, desired, &granted);
     if (code == ERROR_SUCCESS)
         code = object_look_up(via, cluster, kind, name, granted, &handle);
     object_release(via);

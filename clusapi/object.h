@@ -13,11 +13,6 @@
 
 #include <windows.h>
 
-/* Get the access that `desired` grants: CLUSAPI_READ_ACCESS or CLUSAPI_ALL_ACCESS. Returns
- * ERROR_INVALID_PARAMETER if `desired` is 0, has unknown bits, or asks for change access without
- * read access. */
-uint32_t access_map(DWORD desired, DWORD *ret_granted);
-
 /* Open a handle of `kind` for the object `name` in the cluster of `cluster`, a HANDLE_CLUSTER. On
  * failure, returns NULL and sets the last error. `ret_granted` may be NULL. */
 void *object_open(void *cluster, enum handle_kind kind, LPCWSTR name, DWORD desired,

@@ -118,6 +118,15 @@ bool route_learn(struct route *r, const struct address *address, const struct va
     return ours;
 }
 
+bool route_has_answered(struct route *r, const struct address *address)
+{
+    pthread_mutex_lock(&r->mutex);
+    const struct place *place = place_of(r, address);
+    bool answered = place != NULL && place->answered;
+    pthread_mutex_unlock(&r->mutex);
+    return answered;
+}
+
 /* How likely an address is to work. A host name that only the nodes can resolve may take seconds to
  * fail, so it comes last. */
 enum distance { ANSWERED, LIKELY, UNLIKELY, DISTANCES };

@@ -24,6 +24,8 @@ void route_free(struct route *r); /* NULL is fine. */
  * false if the node belongs to a different cluster than the nodes that answered before: a node that
  * was set up anew must not be taken for one of ours. */
 bool route_learn(struct route *r, const struct address *address, const struct value *status);
+/* Return whether route_learn() has ever accepted an answer from `address`. */
+bool route_has_answered(struct route *r, const struct address *address);
 /* Replace `address`, which has failed, by the one to try next. *ret_wrapped: all have failed. */
 void route_next(struct route *r, struct address *address, bool *ret_wrapped);
 /* Get the cluster's name, copied into `a`; "" if unknown. */

@@ -20,7 +20,7 @@ struct session;
 
 /* Connect to the cluster that the nodes `given` belong to, through the first one that answers.
  * Waits for a node that is starting. Returns RPC_S_SERVER_UNAVAILABLE if no node answers,
- * and ERROR_ACCESS_DENIED if the socket may not be opened. */
+ * and ERROR_ACCESS_DENIED if the socket may not be opened or the caller may not read. */
 uint32_t session_open(const struct address_list *given, struct session **ret);
 struct session *session_retain(struct session *s); /* Returns `s`. */
 void session_release(struct session *s);           /* The last call closes it. NULL is fine. */

@@ -51,7 +51,10 @@ HCLUSTER WINAPI OpenCluster(_In_opt_ LPCWSTR lpszClusterName);
 /* Connect with a level of access: GENERIC_READ; GENERIC_WRITE, _EXECUTE or _ALL (full access);
  * CLUSAPI_*_ACCESS; MAXIMUM_ALLOWED. The call fails with ERROR_INVALID_PARAMETER if DesiredAccess
  * is 0, has unknown bits, or asks for CLUSAPI_CHANGE_ACCESS without CLUSAPI_READ_ACCESS. The level
- * applies only to this handle: each handle that is opened through it has its own level. */
+ * applies only to this handle: each handle that is opened through it has its own level.
+ *
+ * A secured cluster refuses a level that the caller does not have with ERROR_ACCESS_DENIED, and
+ * MAXIMUM_ALLOWED gives the level that it has. The functions without Ex ask for GENERIC_ALL. */
 HCLUSTER WINAPI OpenClusterEx(_In_opt_ LPCWSTR lpszClusterName, _In_ DWORD DesiredAccess,
                               _Out_opt_ DWORD *GrantedAccess);
 
@@ -70,6 +73,15 @@ DWORD WINAPI GetClusterInformation(_In_ HCLUSTER hCluster,
 /* Get whether a node answers, as a NODE_CLUSTER_STATE. lpszNodeName is as for OpenCluster; NULL:
  * this machine. */
 DWORD WINAPI GetNodeClusterState(_In_opt_ LPCWSTR lpszNodeName, _Out_ LPDWORD pdwClusterState);
+
+#if CLUSAPI_VERSION >= CLUSAPI_VERSION_WINTHRESHOLD
+/* Grant, deny or forget the access of an account; needs full access. szAccountSID is a name as
+ * `holdfast access` takes it, or S-1-22-1-UID or S-1-22-2-GID. dwAccess is one of the
+ * CLUSAPI_*_ACCESS. dwControlType is CLUSTER_SET_ACCESS_TYPE_ALLOWED or _DENIED, or
+ * CLUSTER_DELETE_ACCESS_CONTROL_ENTRY, which ignores dwAccess. A denial takes all access away. */
+DWORD WINAPI ClusterSetAccountAccess(_In_ HCLUSTER hCluster, _In_ LPCWSTR szAccountSID,
+                                     _In_ DWORD dwAccess, _In_ DWORD dwControlType);
+#endif
 
 /* ------------------------------------------------------------------- groups */
 

@@ -9,6 +9,10 @@
 #define CLUSAPI_NO_ACCESS 0x00000004
 #define CLUSAPI_ALL_ACCESS (CLUSAPI_READ_ACCESS | CLUSAPI_CHANGE_ACCESS)
 
+#define CLUSTER_SET_ACCESS_TYPE_ALLOWED 0
+#define CLUSTER_SET_ACCESS_TYPE_DENIED 1
+#define CLUSTER_DELETE_ACCESS_CONTROL_ENTRY 2
+
 /* -------------------------------------------------- flags of the Ex functions */
 
 /* The second and third name of 0x1 are from the text of Microsoft's documentation; no header of

@@ -70,6 +70,14 @@ static void write_time(const struct fake *f, struct sink *s)
     sink_kv_uint(s, "for_ms", f->behaviour.for_ms != 0 ? f->behaviour.for_ms : 30000);
 }
 
+static void write_identity(const struct fake *f, struct sink *s)
+{
+    sink_map(s, 2);
+    sink_kv_bool(s, "secured", f->behaviour.secured);
+    sink_kv_map(s, "you", 1);
+    sink_kv_str(s, "access", f->behaviour.access);
+}
+
 static void write_object(struct fake *f, const char *name, struct sink *s)
 {
     struct fake_behaviour *b = &f->behaviour;
@@ -105,6 +113,10 @@ static uint32_t code_of(struct fake *f, const struct fake_call *c)
     } objects[] = {
         {"group.get", "DemoGroup", 5013}, {"node.get", "n1", 5042}, {"resource.get", "Web", 5007}};
 
+    if (strcmp(c->method, "identity.get") == 0)
+        return f->behaviour.access != NULL ? 0 : ERROR_INVALID_FUNCTION;
+    if (f->behaviour.access != NULL && strcmp(f->behaviour.access, "none") == 0)
+        return ERROR_ACCESS_DENIED;
     if (strcmp(c->method, "cluster.status") == 0)
         return f->behaviour.starting > 0 && f->behaviour.starting-- > 0 ? ERROR_NOT_READY : 0;
     if (strcmp(c->method, "cluster.time") == 0)
@@ -135,6 +147,8 @@ static void write_answer(struct fake *f, const struct fake_call *c, struct sink 
         write_status(f, s);
     else if (strcmp(c->method, "cluster.time") == 0)
         write_time(f, s);
+    else if (strcmp(c->method, "identity.get") == 0)
+        write_identity(f, s);
     else if (f->behaviour.bare)
         sink_map(s, 0);
     else if (strstr(c->method, ".get") != NULL)
@@ -165,6 +179,7 @@ static struct fake_call call_read(const struct value *request, unsigned connecti
     copy_text(params, "group", c.group, sizeof c.group);
     copy_text(params, "type", c.type, sizeof c.type);
     copy_text(params, "on", c.on, sizeof c.on);
+    copy_text(params, "access", c.access, sizeof c.access);
     value_get_uint(params, "client", &c.client);
     value_get_uint(params, "seq", &c.seq);
     value_get_uint(params, "until_ms", &c.until_ms);
@@ -180,7 +195,8 @@ static struct fake_call call_read(const struct value *request, unsigned connecti
  * caller is to be hung up on. Mutex held. */
 static bool call_take(struct fake *f, const struct fake_call *c)
 {
-    if (strcmp(c->method, "cluster.status") == 0 || strcmp(c->method, "cluster.time") == 0)
+    if (strcmp(c->method, "cluster.status") == 0 || strcmp(c->method, "cluster.time") == 0 ||
+        strcmp(c->method, "identity.get") == 0)
         return true;
     if (f->call_count < FAKE_CALLS_MAX)
         f->calls[f->call_count++] = *c;
@@ -211,7 +227,8 @@ static bool request_serve(struct connection *c, const struct value *request)
     sink_uint(&m.sink, 1);
     sink_uint(&m.sink, request->items[1].uint);
     write_answer(f, &call, &m.sink);
-    if (f->behaviour.garbage && strncmp(call.method, "cluster.", 8) != 0)
+    if (f->behaviour.garbage && strncmp(call.method, "cluster.", 8) != 0 &&
+        strcmp(call.method, "identity.get") != 0)
         memset(out.data, 0xc1, out.len);
     pthread_mutex_unlock(&f->mutex);
 

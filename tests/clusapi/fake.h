@@ -13,7 +13,7 @@
 
 enum { FAKE_CALLS_MAX = 1024 };
 
-/* One call as it arrived; cluster.status and cluster.time are not kept. */
+/* One call as it arrived; cluster.status, cluster.time and identity.get are not kept. */
 struct fake_call {
     char method[32];
     char name[64];
@@ -21,6 +21,7 @@ struct fake_call {
     char group[64];
     char type[64];
     char on[64];
+    char access[8];
     uint64_t client, seq; /* 0: not sent. */
     uint64_t until_ms;    /* cluster.time says another one after each call. */
     uint32_t flags;
@@ -34,6 +35,8 @@ struct fake_call {
 struct fake_behaviour {
     const char *cluster; /* Name in cluster.status; NULL: "test". */
     const char *peer;    /* Address of another node; NULL: none. */
+    const char *access;  /* The caller's; NULL: the node does not know identity.get. */
+    bool secured;
     int state;           /* Of everything. */
     unsigned pending;    /* So many reads say Pending first. */
     unsigned recovering; /* Then so many say that it has failed and is started again. */
