@@ -3,7 +3,8 @@
  *
  * A cluster is open or secured. In an open cluster, a caller on TCP without a key may do
  * everything, and each local user may read. In a secured cluster, a caller has only what the list
- * of entries grants. In both, a denial wins over every grant. */
+ * of entries grants. In both, a denial wins over every grant, a listed user has its own level, and
+ * the key of a node has full access. */
 #ifndef HOLDFAST_GROUPMGR_ACCESS_H
 #define HOLDFAST_GROUPMGR_ACCESS_H
 
@@ -20,10 +21,17 @@ enum {
     ACCESS_ENTRIES_MAX = 1024,
     INVITATIONS_MAX = 256,
     INVITATION_VALID_S = 3 * 3600, /* Unless the inviter says otherwise. */
-    NODE_KEYS_MAX = 2,             /* A node has two keys while it changes its key. */
+    INVITATION_VALID_S_MAX = 30 * 86400,
+    USER_NAME_BYTES_MAX = 64,
+    AUTHOR_GIDS_MAX = 1024, /* A command of an author beyond one of these two limits is refused. */
+    AUTHOR_SUBJECT_BYTES_MAX = 1024,
+    NODE_KEYS_MAX = 2, /* A node has two keys while it changes its key. */
 };
 
 enum access { ACCESS_NONE, ACCESS_READ, ACCESS_FULL };
+
+/* Values of the cluster's property JoinSecret: what the founders' secret admits. */
+enum join_secret { JOIN_SECRET_FOUNDING, JOIN_SECRET_ALWAYS };
 
 /* ------------------------------------------------------------------ authors */
 
@@ -36,6 +44,7 @@ enum author_kind {
     AUTHOR_GUEST,   /* A caller that has proved an invitation or the founders' secret. */
     AUTHOR_KIND_END
 };
+const char *author_kind_name(enum author_kind kind); /* "root", "unix", "key", ... */
 
 /* A caller, as the node that it called has authenticated it. Pointers are borrowed. */
 struct author {
@@ -56,7 +65,9 @@ enum access cluster_access(const struct cluster *c, const struct author *who);
 struct author_text {
     char text[256];
 };
-/* Get the name under which `who` is shown and can be granted access: "ops", "uid:1000". */
+/* Get the name under which `who` is shown and can be granted access: "ops", "uid:1000",
+ * "subject:CN=ops". Names that are only shown: "root", "cluster", "node:n1", "anonymous", and the
+ * beginning of a key that is not listed. */
 struct author_text author_name(const struct cluster *c, const struct author *who);
 /* Get the sentence, with its remedy, that tells `who` why it lacks `needed`. */
 struct author_text author_refusal(const struct cluster *c, const struct author *who,
@@ -71,9 +82,14 @@ struct access_entry {
     bool denied;
 };
 
+/* A grant sets the level, up or down. A grant to a denied name is refused: only ACCESS_REMOVE ends
+ * a denial. */
 enum access_change { ACCESS_GRANT_READ = 1, ACCESS_GRANT_FULL, ACCESS_DENY, ACCESS_REMOVE };
 
 bool cluster_is_secured(const struct cluster *c);
+/* Return whether an administrator has ever opened the cluster again. From then on the cluster's own
+ * COMMAND_CLUSTER_SECURE is refused. */
+bool cluster_was_opened(const struct cluster *c);
 /* Walk the entries by name. Start with NULL; NULL is the end. */
 const struct access_entry *cluster_next_access(const struct cluster *c,
                                                const struct access_entry *after);
@@ -102,6 +118,7 @@ enum invitation_role { INVITE_NODE = 1, INVITE_READER, INVITE_ADMINISTRATOR };
 struct invitation_id {
     uint8_t bytes[16]; /* All zero: none. */
 };
+bool invitation_id_is_none(const struct invitation_id *id);
 
 /* What the state keeps of a token (net/proof.h). It is not enough to join with. */
 struct invitation_secrets {
@@ -116,6 +133,7 @@ struct invitation {
     struct invitation_secrets secrets;
     uint64_t until_ms;     /* On the clock of cluster_call_ms(). */
     struct key_id used_by; /* Only this key may use it again: its answer may have been lost. */
+    struct author by;      /* Its maker. The invitation goes when the maker loses full access. */
 };
 
 /* Used and expired invitations are kept for a while, so that a refusal can say which it is. */

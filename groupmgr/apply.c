@@ -1,5 +1,6 @@
 #include <string.h>
 
+#include "groupmgr/commands/access.h"
 #include "groupmgr/commands/handlers.h"
 #include "groupmgr/rules/auto_start.h"
 #include "groupmgr/rules/clock.h"
@@ -122,6 +123,12 @@ static command_handler *const handlers[COMMAND_KIND_END] = {
     [COMMAND_GROUP_RENAME] = apply_group_rename,
     [COMMAND_RESOURCE_RENAME] = apply_resource_rename,
     [COMMAND_NODE_TYPES] = apply_node_types,
+    [COMMAND_ACCESS_SET] = apply_access_set,
+    [COMMAND_INVITATION_CREATE] = apply_invitation_create,
+    [COMMAND_INVITATION_REVOKE] = apply_invitation_revoke,
+    [COMMAND_USER_JOIN] = apply_user_join,
+    [COMMAND_NODE_KEYS] = apply_node_keys,
+    [COMMAND_CLUSTER_SECURE] = apply_cluster_secure,
 };
 
 /* Settle groups in the order in which they were touched. Settling touches the group itself again
@@ -167,6 +174,9 @@ static void settle_all(struct cluster *c)
 static void dispatch(struct cluster *c, const struct command *cmd, struct reply *reply)
 {
     c->command = cmd->kind;
+    reply->code = author_check(c, cmd, reply);
+    if (reply->code != 0)
+        return;
     if (cmd->kind >= COMMAND_TICK && cmd->kind < COMMAND_KIND_END && handlers[cmd->kind] != NULL)
         reply->code = handlers[cmd->kind](c, cmd, reply);
     else
@@ -174,6 +184,9 @@ static void dispatch(struct cluster *c, const struct command *cmd, struct reply 
     settle_all(c);
 }
 
+/* A repeat of a call gets the first reply, whatever rights its author has gained or lost since. So
+ * a refusal for lack of rights is kept in the session like any other reply: a late copy of the call
+ * must not be applied after a grant. session_admit() limits the room that such replies take. */
 static void dispatch_once(struct cluster *c, const struct command *cmd, struct reply *reply)
 {
     struct session *s = session_find(c, cmd->client);

@@ -10,6 +10,7 @@
 #include "groupmgr/rules/placement.h"
 #include "groupmgr/rules/rescue.h"
 #include "groupmgr/rules/transfer.h"
+#include "groupmgr/state/access_list.h"
 #include "groupmgr/state/decision.h"
 #include "groupmgr/state/departed.h"
 #include "groupmgr/state/dependency.h"
@@ -430,6 +431,8 @@ const char *cluster_fault(const struct cluster *c)
         fault = node_types_fault(c);
     if (fault == NULL)
         fault = descriptions_fault(c);
+    if (fault == NULL)
+        fault = access_fault(c);
     if (fault != NULL)
         return fault;
     MUST(c->epoch > 0);

@@ -52,6 +52,9 @@ enum node_evict_flags {
     REPLACE_LEVEL = 3,        /* The functional level that brings NODE_EVICT_REPLACE. */
 };
 enum node_up_flags { NODE_UP_WITNESS = 0x1 }; /* A witness votes and owns no groups. */
+/* A flag of NODE_JOIN, beside those of NODE_UP, since ACCESS_LEVEL. A member of this name that is
+ * down gives up its data folder in the same command, as by NODE_EVICT_REPLACE. */
+enum node_join_flags { NODE_JOIN_REPLACE = 0x2 };
 enum fence_action {
     FENCE_AS_CONFIGURED = 0,
     FENCE_TURN_OFF = 1,
@@ -167,7 +170,7 @@ struct command {
     /* Last stamp at which a client's call may be applied. It is CALL_MS_MAX later than a stamp that
      * the cluster had reached before the call was sent. 0: no limit (before CALL_UNTIL_LEVEL). */
     uint64_t until_ms;
-    struct author by; /* Since ACCESS_LEVEL: who made the call. */
+    struct author by; /* Who made the call. Leave it zero below ACCESS_LEVEL: see level.h. */
     const char *name; /* Of the group, resource, node or device that a client names; of the
                        * cluster; NODE_UP, NODE_JOIN: of the node. */
     union {
@@ -230,7 +233,7 @@ struct command {
 
         struct {                 /* NODE_JOIN. */
             uint32_t highest_id; /* In the raft configuration, as the proposer knows it. */
-            uint32_t flags;      /* enum node_up_flags. */
+            uint32_t flags;      /* enum node_up_flags, enum node_join_flags. */
             struct level_range levels;
             const char *address;
             const char *disk;
@@ -296,15 +299,16 @@ struct command {
         } access;
         struct { /* INVITATION_CREATE: `name` is the guest's. INVITATION_REVOKE: only `id`. */
             struct invitation_id id;
-            uint32_t role; /* enum invitation_role. */
-            uint32_t valid_s;
+            uint32_t role;    /* enum invitation_role. */
+            uint32_t valid_s; /* 0: INVITATION_VALID_S. */
             struct invitation_secrets secrets;
         } invite;
         struct { /* USER_JOIN: a guest becomes the user that the invitation names. */
             struct invitation_id invitation;
             struct key_id key;
         } user_join;
-        struct { /* NODE_KEYS: the keys of a node from now on. */
+        struct { /* NODE_KEYS: the keys of a node from now on. AUTHOR_GUEST, which must have proved
+                  * the founders' secret, may give its own key to a node that has none. */
             uint32_t node;
             struct key_id keys[NODE_KEYS_MAX];
         } node_keys;
@@ -345,6 +349,8 @@ void command_write(const struct command *cmd, struct sink *s);
 uint32_t command_read(const struct value *v, struct arena *a, struct command *ret);
 /* True if the command sets something: `cmd->settings` may be read. */
 bool command_has_settings(const struct command *cmd);
+/* True for the kinds of command that ACCESS_LEVEL brings. */
+bool command_is_of_access(enum command_kind kind);
 /* Estimate how long it takes to apply `cmd`, which is `len` bytes long. The result is the length in
  * bytes of an ordinary command that takes equally long. */
 size_t command_work(const struct command *cmd, size_t len);

@@ -211,6 +211,11 @@ enum cause {
     CAUSE_PROVIDER_ENDED, /* A resource that it depends on has stopped by itself. */
     CAUSE_END_HELD_UP,    /* A resource is being ended, and that waits for something. */
     CAUSE_TYPES_CHANGED,  /* The node has gained or lost resource types. */
+    /* Since ACCESS_LEVEL. The event's text says what has changed. */
+    CAUSE_ACCESS_CHANGED, /* An entry has changed, or whether the cluster is secured. */
+    CAUSE_KEYS_CHANGED,   /* A node has other keys. */
+    CAUSE_INVITED,
+    CAUSE_INVITATION_REVOKED,
     CAUSE_COUNT
 };
 /* True if `cause` says why a node lost its lease. */
@@ -284,6 +289,13 @@ enum command_kind {
     COMMAND_GROUP_RENAME, /* Needs RENAME_LEVEL. */
     COMMAND_RESOURCE_RENAME,
     COMMAND_NODE_TYPES, /* The resource types that a node has. Needs TYPES_LEVEL. */
+    /* These six need ACCESS_LEVEL. */
+    COMMAND_ACCESS_SET,
+    COMMAND_INVITATION_CREATE,
+    COMMAND_INVITATION_REVOKE,
+    COMMAND_USER_JOIN,
+    COMMAND_NODE_KEYS,
+    COMMAND_CLUSTER_SECURE,
     COMMAND_KIND_END
 };
 const char *command_kind_name(enum command_kind k); /* "group-offline" */

@@ -78,6 +78,7 @@ struct settings {
     uint32_t ignore_persistent_state; /* IgnorePersistentStateOnStartup */
     uint32_t utc_offset_min;          /* UtcOffset, signed; for failback windows. */
     uint32_t fencing_required;        /* FencingRequired, for every node. */
+    uint32_t join_secret;             /* JoinSecret: enum join_secret. */
 };
 
 /* Where the fencing of a node stands. */

@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "groupmgr/check.h"
+#include "groupmgr/state/access_list.h"
 #include "groupmgr/state/candidates.h"
 #include "groupmgr/state/common_property.h"
 #include "groupmgr/state/departed.h"
@@ -139,7 +140,8 @@ static bool cluster_read_all(struct cluster *c, const struct value *v)
         !items_read(c, &r, "nodes", node_read) || !items_read(c, &r, "groups", group_read) ||
         !items_read(c, &r, "resources", resource_read) ||
         !type_sets_read(c, &r, value_get_array(v, "nodes")) || !descriptions_read(c, &r) ||
-        !items_read(c, &r, "sessions", session_read) || !items_read(c, &r, "events", event_read))
+        !access_read(c, &r) || !items_read(c, &r, "sessions", session_read) ||
+        !items_read(c, &r, "events", event_read))
         return false;
     accounts_make(c);
     again = r;

@@ -15,6 +15,7 @@
 #include "groupmgr/rules/quarantine.h"
 #include "groupmgr/rules/rescue.h"
 #include "groupmgr/rules/transfer.h"
+#include "groupmgr/state/access_list.h"
 #include "groupmgr/state/decision.h"
 #include "groupmgr/state/departed.h"
 #include "groupmgr/state/digest.h"
@@ -222,11 +223,14 @@ void node_retire(struct cluster *c, struct node_record *n, enum cause cause)
 void node_depart(struct cluster *c, struct node_record *n, struct node_record *last,
                  enum cause cause)
 {
+    uint32_t id = n->node.id;
+
     assert(!node_is_up(n));
     groups_inherit(c, n, last, cause);
-    node_forget(c, n->node.id);
-    departed_add(c, n->node.id, false);
+    node_forget(c, id);
+    departed_add(c, id, false);
     node_remove(c, n);
+    access_forget_node(c, id);
 }
 
 void members_review(struct cluster *c)

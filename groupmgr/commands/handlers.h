@@ -10,6 +10,8 @@
 
 typedef uint32_t command_handler(struct cluster *c, const struct command *cmd, struct reply *reply);
 
+/* access.c */
+command_handler apply_access_set, apply_cluster_secure, apply_node_keys;
 /* cancel.c */
 command_handler apply_group_cancel;
 /* cluster_settings.c */
@@ -26,6 +28,8 @@ command_handler apply_fence_create, apply_fence_delete, apply_fence_level;
 command_handler apply_node_life;
 /* group.c */
 command_handler apply_group_create, apply_group_delete, apply_group_set;
+/* invitation.c */
+command_handler apply_invitation_create, apply_invitation_revoke, apply_user_join;
 /* leaving.c */
 command_handler apply_node_leaving;
 /* maintenance.c */

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "groupmgr/commands/handlers.h"
+#include "groupmgr/commands/invitation.h"
 #include "groupmgr/commands/replace.h"
 #include "groupmgr/state/departed.h"
 #include "groupmgr/state/level.h"
@@ -46,15 +47,18 @@ static uint32_t join_check(const struct cluster *c, const struct command *cmd, s
                            struct node_record **ret_known)
 {
     struct node_record *namesake = find_node_by_name(c, cmd->name);
+    uint32_t known = NODE_UP_WITNESS | (c->level >= ACCESS_LEVEL ? NODE_JOIN_REPLACE : 0);
     uint32_t code;
 
-    if ((cmd->join.flags & ~(uint32_t)NODE_UP_WITNESS) != 0)
+    if ((cmd->join.flags & ~known) != 0)
         return refuse(reply, ERROR_INVALID_PARAMETER, "flags 0x%x", cmd->join.flags);
     if (!name_is_valid(cmd->name))
         return refuse(reply, ERROR_INVALID_NAME, "name of the new node");
     if (is_empty(cmd->join.address) || is_empty(cmd->join.disk))
         return refuse(reply, ERROR_INVALID_PARAMETER, "%s names no address or no disk", cmd->name);
     code = level_check_node(c, cmd->name, &cmd->join.levels, reply);
+    if (code == 0)
+        code = admission_check(c, cmd, reply);
     if (code != 0)
         return code;
     /* A node that asks again, because the answer was lost, gets the same answer. */
@@ -62,9 +66,11 @@ static uint32_t join_check(const struct cluster *c, const struct command *cmd, s
         *ret_known = namesake;
         return 0;
     }
-    if (namesake != NULL && node_is_vacant(c, namesake)) {
+    if (namesake != NULL &&
+        (node_is_vacant(c, namesake) || (cmd->join.flags & NODE_JOIN_REPLACE) != 0)) {
         *ret_known = namesake;
-        return replace_check(c, namesake, cmd, reply);
+        code = replace_check(c, namesake, cmd, reply);
+        return code != 0 || node_is_vacant(c, namesake) ? code : vacate_check(c, namesake, reply);
     }
     if (namesake != NULL)
         return refuse(reply, ERROR_CLUSTER_NODE_EXISTS,
@@ -91,13 +97,19 @@ uint32_t apply_node_join(struct cluster *c, const struct command *cmd, struct re
     uint32_t code = join_check(c, cmd, reply, &n);
     uint32_t id;
 
-    if (code != 0 || (n != NULL && !node_is_vacant(c, n)))
+    if (code != 0)
         return code;
+    if (n != NULL && strcmp(n->node.disk, cmd->join.disk) == 0) {
+        admission_enter(c, cmd, n->node.id);
+        return 0;
+    }
     id = (cmd->join.highest_id > c->node_id_max ? cmd->join.highest_id : c->node_id_max) + 1;
-    if (n != NULL)
+    if (n != NULL) {
+        node_empty(c, n, "its data is lost: it comes back empty");
         node_replace(c, n, id);
-    else
+    } else {
         n = member_new(c, id, cmd->name);
+    }
     free(n->node.address);
     free(n->node.disk);
     n->node.address = xstrdup(cmd->join.address);
@@ -107,6 +119,7 @@ uint32_t apply_node_join(struct cluster *c, const struct command *cmd, struct re
     level_note(n, &cmd->join.levels);
     n->node.since_ms = c->now_ms;
     node_enter(c, n, NODE_DOWN, CAUSE_JOINED);
+    admission_enter(c, cmd, id);
     return 0;
 }
 

@@ -13,6 +13,7 @@
 #include "groupmgr/rules/quarantine.h"
 #include "groupmgr/rules/rescue.h"
 #include "groupmgr/rules/terminate_budget.h"
+#include "groupmgr/state/access_list.h"
 #include "groupmgr/state/departed.h"
 #include "groupmgr/state/level.h"
 #include "groupmgr/state/predicates.h"
@@ -83,6 +84,8 @@ static void node_begin(struct cluster *c, struct node_record *n, const struct co
     n->node.address = xstrdup(text_or_empty(cmd->node_up.address));
     free(n->node.disk);
     n->node.disk = xstrdup(text_or_empty(cmd->node_up.disk));
+    if (node_is_vacant(c, n)) /* A founder has named no folder. */
+        access_forget_node(c, n->node.id);
     n->node.incarnation = c->index;
     n->node.renewed_seq = 0;
     n->node.leaving = false;

@@ -18,6 +18,9 @@
  * TerminateBudget. Until the budget is over, the groups of these resources go to no other node
  * (terminate_budget.c).
  *
+ * Users keep their rights, and a secured cluster stays secured. The keys of all other nodes go. So
+ * do all invitations: the lost majority may have used or revoked them.
+ *
  * The command works once for each epoch: if it is repeated, it is refused and changes nothing. */
 #include <stdlib.h>
 
@@ -30,6 +33,7 @@
 #include "groupmgr/rules/rescue.h"
 #include "groupmgr/rules/terminate_budget.h"
 #include "groupmgr/rules/transfer.h"
+#include "groupmgr/state/access_list.h"
 #include "groupmgr/state/digest.h"
 #include "groupmgr/state/event.h"
 #include "groupmgr/state/predicates.h"
@@ -146,6 +150,7 @@ uint32_t apply_cluster_recover(struct cluster *c, const struct command *cmd, str
     if (cmd->recover.highest_id > c->node_id_max)
         c->node_id_max = cmd->recover.highest_id;
     recover_tell(c, self);
+    access_keep_only(c, self->node.id);
     self->node.witness = false; /* The remaining node must be able to own groups. */
     take_back(c, self, cmd->recover.disk);
     for (unsigned i = 0; i < c->node_count; i++)

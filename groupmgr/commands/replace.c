@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "groupmgr/rules/quarantine.h"
+#include "groupmgr/state/access_list.h"
 #include "groupmgr/state/departed.h"
 #include "groupmgr/state/digest.h"
 #include "groupmgr/state/node_types.h"
@@ -23,9 +24,7 @@ bool cluster_is_vacant(const struct cluster *c, uint32_t id)
 
 /* ----------------------------------------------------------------- vacant */
 
-/* Refuse while the node is up, is being fenced or may still run services, as for an eviction. */
-static uint32_t vacate_check(const struct cluster *c, const struct node_record *n,
-                             struct reply *reply)
+uint32_t vacate_check(const struct cluster *c, const struct node_record *n, struct reply *reply)
 {
     if (node_is_up(n))
         return refuse(reply, ERROR_CANT_EVICT_ACTIVE_NODE, "%s is up: stop it first", n->node.name);
@@ -57,6 +56,7 @@ void node_empty(struct cluster *c, struct node_record *n, const char *text)
     n->node.departures = 0;
     n->node.departures_since_ms = 0;
     node_note(c, n, CAUSE_EVICTED, text);
+    access_forget_node(c, n->node.id);
     if (n->node.quarantined_until_ms != 0)
         quarantine_end(c, n);
 }

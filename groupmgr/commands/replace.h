@@ -9,6 +9,9 @@
  *     NODE_JOIN of its name                 gives it the joining folder and a new id, which
  *                                           replaces the old one everywhere, for good
  *
+ * A guest of a secured cluster may not evict. Its NODE_JOIN with NODE_JOIN_REPLACE takes both
+ * steps.
+ *
  * *Invariant:* no id has two folders. A vacant node cannot come up, since NODE_UP is refused for a
  * folder that the state does not know, and with its new folder the node gets a new id.
  *
@@ -21,6 +24,8 @@
 
 /* Make `n`, which is down, a vacant node; an event says `text`. */
 void node_empty(struct cluster *c, struct node_record *n, const char *text);
+/* Refuse while `n` is up, is being fenced or may still run services, as for an eviction. */
+uint32_t vacate_check(const struct cluster *c, const struct node_record *n, struct reply *reply);
 /* Make `n` a vacant node if nothing prevents that. Returns 0, or refuses. */
 uint32_t node_vacate(struct cluster *c, struct node_record *n, struct reply *reply);
 /* replace_check() checks that a folder may join as the vacant node `n`; it returns 0, or refuses.

@@ -1,6 +1,7 @@
 /* Makes and frees the state of a cluster, and finds the objects in it for all other parts. */
 #include <stdlib.h>
 
+#include "groupmgr/state/access_list.h"
 #include "groupmgr/state/common_property.h"
 #include "groupmgr/state/event.h"
 #include "groupmgr/state/fence_device.h"
@@ -29,6 +30,7 @@ void cluster_free(struct cluster *c)
     records_release(c);
     fence_devices_release(c);
     descriptions_release(c);
+    access_release(c);
     free(c->name);
     commons_release(OBJECT_CLUSTER, &c->settings);
     free(c);

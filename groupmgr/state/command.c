@@ -2,6 +2,7 @@
  * have, then those of its kind. Fields without a value are left out. */
 #include <string.h>
 
+#include "groupmgr/state/author.h"
 #include "groupmgr/state/fields.h"
 #include "groupmgr/state/record.h"
 
@@ -20,7 +21,10 @@ enum form {
     PROPERTIES,
     NAMES,
     RENEWALS,
-    REPORTS
+    REPORTS,
+    KEY,
+    INVITATION,
+    SECRETS
 };
 
 /* A field of some kind: its key in the log, and its place in struct command. */
@@ -34,7 +38,8 @@ struct field {
 #define FORM_OF(member)                                                                          \
     _Generic(((struct command *)0)->member, uint32_t: NUMBER32, uint64_t: NUMBER64, bool: TRUTH, \
              const char *: TEXT, struct instructions: BYTES, struct property_list: PROPERTIES,   \
-             struct blob: BLOB,                                                                  \
+             struct blob: BLOB, struct key_id: KEY, struct invitation_id: INVITATION,            \
+             struct invitation_secrets: SECRETS,                                                 \
              struct name_list: NAMES, struct renewal_list: RENEWALS, struct report_list: REPORTS)
 #define FIELD(key, member) {key, FORM_OF(member), offsetof(struct command, member)}
 #define CAUSE_FIELD(key, member) {key, CAUSE, offsetof(struct command, member)}
@@ -92,7 +97,8 @@ static const struct field *const fields_of[COMMAND_KIND_END] = {
     [COMMAND_NODE_JOIN] = FIELDS(
         FIELD("level", join.levels.max), FIELD("level_min", join.levels.min),
         FIELD("flags", join.flags), FIELD("node", join.highest_id),
-        FIELD("address", join.address), FIELD("disk", join.disk)),
+        FIELD("address", join.address), FIELD("disk", join.disk), FIELD("key", join.key),
+        FIELD("invitation", join.invitation)),
     [COMMAND_NODE_UP] = FIELDS(
         FIELD("level", node_up.levels.max), FIELD("level_min", node_up.levels.min),
         FIELD("flags", node_up.flags), FIELD("node", node_up.node),
@@ -137,8 +143,24 @@ static const struct field *const fields_of[COMMAND_KIND_END] = {
         FIELD("other", fence_result.text), FIELD("flags", fence_result.result),
         FIELD("node", fence_result.node), FIELD("incarnation", fence_result.incarnation),
         FIELD("attempt", fence_result.attempt)),
+
+    [COMMAND_ACCESS_SET] = FIELDS(FIELD("flags", access.change)),
+    [COMMAND_INVITATION_CREATE] = FIELDS(
+        FIELD("invitation", invite.id), FIELD("flags", invite.role),
+        FIELD("valid_s", invite.valid_s), FIELD("secrets", invite.secrets)),
+    [COMMAND_INVITATION_REVOKE] = FIELDS(FIELD("invitation", invite.id)),
+    [COMMAND_USER_JOIN] = FIELDS(
+        FIELD("invitation", user_join.invitation), FIELD("key", user_join.key)),
+    [COMMAND_NODE_KEYS] = FIELDS(
+        FIELD("node", node_keys.node), FIELD("key", node_keys.keys[0]),
+        FIELD("next_key", node_keys.keys[1])),
+    [COMMAND_CLUSTER_SECURE] = FIELDS(FIELD("flags", secure.on)),
 };
 /* clang-format on */
+
+static const size_t fixed_bytes[] = {[KEY] = sizeof(struct key_id),
+                                     [INVITATION] = sizeof(struct invitation_id),
+                                     [SECRETS] = sizeof(struct invitation_secrets)};
 
 static const struct field *fields_first(enum command_kind kind)
 {
@@ -214,6 +236,11 @@ static void member_write(struct field_writer *w, const struct field *f, const vo
     case BLOB:
         field_bin(w, f->key, blob->data, blob->len);
         break;
+    case KEY:
+    case INVITATION:
+    case SECRETS:
+        field_fixed(w, f->key, member, fixed_bytes[f->form]);
+        break;
     case PROPERTIES:
         maps_write(w, f->key, properties->items, properties->count, sizeof *properties->items,
                    property_fields);
@@ -242,6 +269,7 @@ static void command_fields(const void *object, struct field_writer *w)
     field_uint(w, "seq", cmd->seq);
     field_uint(w, "until_ms", cmd->until_ms);
     field_bool(w, "again", cmd->again);
+    author_write(w, &cmd->by);
     field_str(w, "name", cmd->name);
     for (const struct field *f = fields_first(cmd->kind); f->key != NULL; f++)
         member_write(w, f, (const char *)cmd + f->offset);
@@ -356,6 +384,11 @@ static bool member_read(struct field_reader *r, const struct field *f, struct ar
     case BLOB:
         blob->data = read_bin(r, f->key, &blob->len);
         return true;
+    case KEY:
+    case INVITATION:
+    case SECRETS:
+        read_fixed(r, f->key, member, fixed_bytes[f->form]);
+        return true;
     case PROPERTIES:
         return properties_read(r, f->key, a, member);
     case NAMES:
@@ -421,6 +454,7 @@ uint32_t command_read(const struct value *v, struct arena *a, struct command *re
     cmd.seq = read_uint(&r, "seq", UINT64_MAX);
     cmd.until_ms = read_uint(&r, "until_ms", UINT64_MAX);
     cmd.again = read_bool(&r, "again");
+    author_read(&r, a, &cmd.by);
     cmd.name = read_str(&r, "name");
     for (const struct field *f = fields_first(cmd.kind); f->key != NULL; f++)
         if (!member_read(&r, f, a, (char *)&cmd + f->offset))
@@ -436,6 +470,11 @@ uint32_t command_read(const struct value *v, struct arena *a, struct command *re
 bool command_has_settings(const struct command *cmd)
 {
     return fields_first(cmd->kind) == settings;
+}
+
+bool command_is_of_access(enum command_kind kind)
+{
+    return kind >= COMMAND_ACCESS_SET && kind <= COMMAND_CLUSTER_SECURE;
 }
 
 /* A command that sets properties takes less time than a command of the same length that starts,

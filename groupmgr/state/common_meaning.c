@@ -35,6 +35,8 @@ static const struct measure_word priorities[] = {{"disabled", PRIORITY_DISABLED}
                                                  {"medium", PRIORITY_MEDIUM},
                                                  {"high", PRIORITY_HIGH},
                                                  {NULL, 0}};
+static const struct measure_word join_secrets[] = {
+    {"founding", JOIN_SECRET_FOUNDING}, {"always", JOIN_SECRET_ALWAYS}, {NULL, 0}};
 static const struct measure_word no_period[] = {{"never", UINT32_MAX}, {NULL, 0}};
 static const struct measure_word no_limit[] = {{"never", 0}, {NULL, 0}};
 static const struct measure_word of_type[] = {{"type", UINT32_MAX}, {NULL, 0}};
@@ -105,6 +107,7 @@ static const struct common_meaning cluster_meanings[] = {
     {"IgnorePersistentStateOnStartup", "after all nodes were down, no group is started", SWITCH},
     {"FencingRequired", "groups of a lost node wait until it is known to be off", SWITCH},
     {"UtcOffset", "local time is so far ahead of UTC, for the failback windows", IN(MIN)},
+    {"JoinSecret", "whom the founders' secret admits; founding: the founders; always: any node", CHOICE(join_secrets)},
 };
 
 static const struct common_meaning fence_meanings[] = {

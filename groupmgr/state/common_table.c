@@ -157,6 +157,7 @@ static const struct common cluster_common[] = {
     NUMBER(settings, ignore_persistent_state, "IgnorePersistentStateOnStartup", 0, 1, 0),
     NUMBER(settings, fencing_required, "FencingRequired", 0, 1, 0),
     NUMBER(settings, utc_offset_min, "UtcOffset", 0, 840, 0, .property.is_signed = true),
+    NUMBER(settings, join_secret, "JoinSecret", 0, JOIN_SECRET_ALWAYS, JOIN_SECRET_FOUNDING),
 };
 /* clang-format on */
 

@@ -3,6 +3,7 @@
 #include <stddef.h>
 
 #include "base/digest.h"
+#include "groupmgr/state/access_list.h"
 #include "groupmgr/state/common_property.h"
 #include "groupmgr/state/event.h"
 #include "groupmgr/state/fields.h"
@@ -149,6 +150,8 @@ void cluster_reread(struct cluster *c)
 {
     unsigned objects = c->group_count + c->resource_count;
 
+    if (c->rereads % DOUBTING_CALLS == 0)
+        c->access.digested = false;
     if (c->node_count > 0)
         digest_void(c, &c->nodes[c->rereads++ % c->node_count]->tracked);
     for (unsigned i = 0; objects > 0 && i <= objects / DOUBTING_CALLS; i++)
@@ -237,7 +240,8 @@ uint64_t cluster_objects_digest(struct cluster *c)
     /* mix(0) is 0: in the first epoch, the digest is the same as in builds that know no epochs. */
     return mix(members + c->objects_sum + mix(digest_sink_end(&d)) + mix(c->fence_digest) +
                mix(digest_bytes(c->name, strlen(c->name)) + mix(c->forming_until_ms)) +
-               mix((uint64_t)c->level << 32) + mix(c->epoch - 1) + mix(c->descriptions_digest));
+               mix((uint64_t)c->level << 32) + mix(c->epoch - 1) + mix(c->descriptions_digest) +
+               mix(access_digest(c)));
 }
 
 uint64_t cluster_digest(struct cluster *c)

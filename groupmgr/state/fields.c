@@ -18,6 +18,15 @@ void fields_write(const void *object, fields_fn *fields, struct sink *s)
     assert(w.count == 2 * announced); /* The map must be as long as it says. */
 }
 
+void field_fixed(struct field_writer *w, const char *key, const void *value, size_t len)
+{
+    size_t zeros = 0;
+
+    while (zeros < len && ((const uint8_t *)value)[zeros] == 0)
+        zeros++;
+    field_bin(w, key, value, zeros < len ? len : 0);
+}
+
 bool field_object(struct field_writer *w, const char *key, bool present)
 {
     if (!field_present(w, present))
@@ -145,6 +154,17 @@ const uint8_t *read_bin(struct field_reader *r, const char *key, size_t *ret_len
 
     *ret_len = v != NULL ? v->len : 0;
     return v != NULL ? v->bin : NULL;
+}
+
+void read_fixed(struct field_reader *r, const char *key, void *ret, size_t len)
+{
+    const struct value *v = field_get(r, key, VALUE_BIN);
+
+    memset(ret, 0, len);
+    if (v != NULL && v->len == len)
+        memcpy(ret, v->bin, len);
+    else
+        r->bad |= v != NULL;
 }
 
 const struct value *read_object(struct field_reader *r, const char *key)

@@ -58,6 +58,8 @@ static inline void field_bin(struct field_writer *w, const char *key, const void
         sink_kv_bin(w->s, key, value, len);
 }
 
+/* Write `len` bytes, such as a key, unless all of them are zero. */
+void field_fixed(struct field_writer *w, const char *key, const void *value, size_t len);
 /* Write `key` for a map, if it is `present`. True if the caller must write the map now. */
 bool field_object(struct field_writer *w, const char *key, bool present);
 /* Begin an array, unless it has no items. True if the caller must write the items now. */
@@ -86,6 +88,8 @@ bool read_bool(struct field_reader *r, const char *key);
 /* Read a string, borrowed from the value tree and without a NUL inside. */
 const char *read_str(struct field_reader *r, const char *key);
 const uint8_t *read_bin(struct field_reader *r, const char *key, size_t *ret_len);
+/* Read what field_fixed() wrote: exactly `len` bytes. */
+void read_fixed(struct field_reader *r, const char *key, void *ret, size_t len);
 /* Get the map under `key`, NULL if there is none. */
 const struct value *read_object(struct field_reader *r, const char *key);
 /* Get the items of an array, *ret_count of them. */

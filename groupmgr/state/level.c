@@ -12,6 +12,7 @@ static const struct {
 } later[] = {
     {OBJECT_RESOURCE, "TerminateBudget", 2},
     {OBJECT_RESOURCE, "SelfFencing", 2},
+    {OBJECT_CLUSTER, "JoinSecret", ACCESS_LEVEL},
 };
 
 uint32_t property_level(enum object_kind object, const char *name)
@@ -57,6 +58,11 @@ uint32_t cluster_level_check(const struct cluster *c, const struct command *cmd,
             "another name needs functional level %u: `holdfast cluster update-level` once "
             "all nodes are upgraded",
             (unsigned)RENAME_LEVEL);
+    if (command_is_of_access(cmd->kind) && c->level < ACCESS_LEVEL)
+        return refuse(reply, ERROR_CLUSTER_INCOMPATIBLE_VERSIONS,
+                      "keys and rights need functional level %u: `holdfast cluster update-level` "
+                      "once all nodes are upgraded",
+                      (unsigned)ACCESS_LEVEL);
     if (!properties_of(cmd->kind, &object))
         return 0;
     for (unsigned i = 0; i < cmd->settings.properties.count; i++) {

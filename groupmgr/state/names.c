@@ -159,6 +159,10 @@ static const struct {
     [CAUSE_DISK_ROOM] = {"disk-room", "its disk has room again"},
     [CAUSE_DAEMON_RESTARTED] = {"daemon-restarted", "the daemon of @ had ended, and was started "
                                                     "again in time: what ran there ran on"},
+    [CAUSE_ACCESS_CHANGED] = {"access-changed", "access to it was changed"},
+    [CAUSE_KEYS_CHANGED] = {"keys-changed", "the keys of a node were listed"},
+    [CAUSE_INVITED] = {"invited", "an invitation was made"},
+    [CAUSE_INVITATION_REVOKED] = {"invitation-revoked", "an invitation was revoked"},
     [CAUSE_TYPES_CHANGED] = {"types-changed", "resource types were installed or removed"},
     [CAUSE_RENAMED] = {"renamed", "a client gave it another name"},
     [CAUSE_LAPSE_MONITOR_KILLED] = {"lapse-monitor-killed",
@@ -262,6 +266,12 @@ const char *command_kind_name(enum command_kind k)
         [COMMAND_GROUP_RENAME] = "group-rename",
         [COMMAND_RESOURCE_RENAME] = "resource-rename",
         [COMMAND_NODE_TYPES] = "node-types",
+        [COMMAND_ACCESS_SET] = "access-set",
+        [COMMAND_INVITATION_CREATE] = "invitation-create",
+        [COMMAND_INVITATION_REVOKE] = "invitation-revoke",
+        [COMMAND_USER_JOIN] = "user-join",
+        [COMMAND_NODE_KEYS] = "node-keys",
+        [COMMAND_CLUSTER_SECURE] = "cluster-secure",
     };
     return NAME_IN(names, k);
 }

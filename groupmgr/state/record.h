@@ -147,6 +147,23 @@ struct event_log {
     uint64_t sum;                 /* Sum of `digests`. */
 };
 
+enum { KEYED_NODES_MAX = 2 * NODES_MAX }; /* Members, and founders that have never been up. */
+
+/* Who may do what: access_list.h. */
+struct access_lists {
+    bool secured;
+    bool opened;                  /* cluster_was_opened(). */
+    uint64_t index;               /* cluster_access_index(). */
+    struct access_entry *entries; /* By name_compare(). */
+    unsigned entry_count;
+    struct node_keys *nodes; /* By node id. */
+    unsigned node_count;
+    struct invitation *invitations; /* In order of creation. */
+    unsigned invitation_count;
+    uint64_t digest;
+    bool digested; /* `digest` is up to date. */
+};
+
 struct cluster {
     char *name;
     uint64_t index;
@@ -188,6 +205,8 @@ struct cluster {
 
     struct description *descriptions; /* type_descriptions.h; the oldest first. */
     uint64_t descriptions_digest;
+
+    struct access_lists access;
 
     struct affinity_class *apart, *together; /* account.h */
     struct quantity *quantities;

@@ -89,6 +89,10 @@ bool session_admit(struct cluster *c, const struct command *cmd)
     bool is_node = cmd->kind == COMMAND_NODE_UP && c->level >= CALL_UNTIL_LEVEL;
     unsigned max = SESSIONS_MAX + (is_node ? SESSIONS_OF_NODES : 0);
 
+    /* Guests and authors without the right leave half of the table to the others. */
+    if (c->level >= ACCESS_LEVEL && cluster_access(c, &cmd->by) != ACCESS_FULL)
+        max = SESSIONS_MAX / 2;
+
     /* A call that is still being repeated must find its reply. So turn a new client away rather
      * than forget a session that was used a moment ago. */
     while (c->session_count >= max && is_past(c, c->sessions))

@@ -2,6 +2,7 @@
  * parts, so every part of the state must be written here. */
 #include "groupmgr/state/snapshot.h"
 
+#include "groupmgr/state/access_list.h"
 #include "groupmgr/state/candidates.h"
 #include "groupmgr/state/common_property.h"
 #include "groupmgr/state/fields.h"
@@ -343,6 +344,7 @@ static void cluster_fields(const void *object, struct field_writer *w)
             node_write(c->nodes[i], w->s);
     type_sets_write(c, w);
     descriptions_write(c, w);
+    access_write(c, w);
     field_uint(w, "node_id_max", c->node_id_max);
     if (field_array(w, "departed", c->departed_count))
         for (unsigned i = 0; i < c->departed_count; i++)

@@ -1,0 +1,241 @@
+#include "groupmgr/commands/access.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "groupmgr/commands/handlers.h"
+#include "groupmgr/commands/invitation.h"
+#include "groupmgr/state/access_list.h"
+#include "groupmgr/state/author.h"
+#include "groupmgr/state/departed.h"
+#include "groupmgr/state/refuse.h"
+
+uint32_t author_check(const struct cluster *c, const struct command *cmd, struct reply *reply)
+{
+    const struct author *by = &cmd->by;
+
+    if (c->level < ACCESS_LEVEL)
+        return command_is_of_access(cmd->kind) ? cluster_level_check(c, cmd, reply) : 0;
+    if (by->kind == AUTHOR_CLUSTER)
+        return 0;
+    if (!author_is_valid(by))
+        return refuse(reply, ERROR_ACCESS_DENIED,
+                      "the caller has more than %u groups, or a malformed address or subject",
+                      (unsigned)AUTHOR_GIDS_MAX);
+    if (by->kind == AUTHOR_GUEST &&
+        (cmd->kind == COMMAND_NODE_JOIN || cmd->kind == COMMAND_USER_JOIN ||
+         cmd->kind == COMMAND_NODE_KEYS))
+        return 0;
+    if (cluster_access(c, by) != ACCESS_FULL)
+        return refuse(reply, ERROR_ACCESS_DENIED, "%s", author_refusal(c, by, ACCESS_FULL).text);
+    if (c->access.secured && departed_find(c, by->node) != NULL)
+        return refuse(reply, ERROR_ACCESS_DENIED, "node %u was evicted: call a member", by->node);
+    return 0;
+}
+
+/* ---------------------------------------------------------------- entries */
+
+uint32_t entry_room_check(const struct cluster *c, struct reply *reply)
+{
+    if (c->access.entry_count < ACCESS_ENTRIES_MAX)
+        return 0;
+    return refuse(reply, ERROR_NOT_ENOUGH_QUOTA,
+                  "the list of access has %u entries: `holdfast access remove` makes room",
+                  c->access.entry_count);
+}
+
+static uint32_t access_set_check(const struct cluster *c, const struct command *cmd,
+                                 struct reply *reply)
+{
+    uint32_t change = cmd->access.change, number = 0;
+    enum entry_form form = entry_form_of(cmd->name, &number);
+    bool grants = change == ACCESS_GRANT_READ || change == ACCESS_GRANT_FULL;
+
+    if (!grants && change != ACCESS_DENY && change != ACCESS_REMOVE)
+        return refuse(reply, ERROR_INVALID_PARAMETER, "change %u", change);
+    if ((form == ENTRY_UID && number == 0) || (cmd->name != NULL && name_equal(cmd->name, "root")))
+        return refuse(reply, ERROR_INVALID_PARAMETER,
+                      "root always has full access on a member's own socket, so that nobody can "
+                      "lock the cluster's administrators out");
+    if (form == ENTRY_INVALID)
+        return refuse(reply, ERROR_INVALID_NAME,
+                      "give the name of a user, uid:NUMBER, gid:NUMBER or subject:NAME");
+    if (grants && number == UNMAPPED_ID)
+        return refuse(reply, ERROR_INVALID_PARAMETER,
+                      "%s stands for all accounts that a container does not map: it cannot be "
+                      "granted access",
+                      cmd->name);
+    const struct access_entry *e = entry_find(c, cmd->name);
+    if (e == NULL && change == ACCESS_REMOVE)
+        return refuse(reply, ERROR_NOT_FOUND, "the list of access has no entry %s", cmd->name);
+    if (e == NULL && form == ENTRY_USER)
+        return refuse(reply, ERROR_NOT_FOUND,
+                      "there is no user %s: `holdfast user invite` makes one; a local account is "
+                      "named uid:NUMBER",
+                      cmd->name);
+    if (e != NULL && e->denied && grants)
+        return refuse(reply, ERROR_INVALID_STATE,
+                      "a denial wins over every grant: first `holdfast access remove %s`", e->name);
+    return e == NULL ? entry_room_check(c, reply) : 0;
+}
+
+uint32_t apply_access_set(struct cluster *c, const struct command *cmd, struct reply *reply)
+{
+    uint32_t change = cmd->access.change, code = access_set_check(c, cmd, reply);
+    enum access level = change == ACCESS_GRANT_FULL ? ACCESS_FULL : ACCESS_READ;
+
+    if (code != 0)
+        return code;
+    struct access_entry *e = entry_find(c, cmd->name);
+    if (e == NULL)
+        e = entry_insert(c, cmd->name);
+    if (change == ACCESS_REMOVE) {
+        access_event(c, CAUSE_ACCESS_CHANGED, "%s is removed", e->name);
+        entry_remove(c, e);
+        level = ACCESS_NONE;
+    } else if (change == ACCESS_DENY) {
+        if (e->denied)
+            return 0;
+        access_event(c, CAUSE_ACCESS_CHANGED, "%s is denied", e->name);
+        e->denied = true;
+        level = ACCESS_NONE;
+    } else {
+        if (e->granted == level)
+            return 0;
+        access_event(c, CAUSE_ACCESS_CHANGED, "%s %s", e->name,
+                     level == ACCESS_FULL ? "has full access" : "may read");
+        e->granted = level;
+    }
+    invitations_limit(c, cmd->name, level);
+    access_changed(c);
+    return 0;
+}
+
+/* ------------------------------------------------------------------- keys */
+
+uint32_t key_check(const struct cluster *c, const struct author *by, const struct key_id *key,
+                   uint32_t node, const struct access_entry *user, struct reply *reply)
+{
+    const struct access_entry *has_user = entry_with_key(c, key);
+    uint32_t has_node = node_with_key(c, key);
+
+    if (key_id_is_none(key))
+        return refuse(reply, ERROR_INVALID_PARAMETER, "no key is given");
+    if (by->kind == AUTHOR_GUEST && !key_id_equal(key, &by->key))
+        return refuse(reply, ERROR_ACCESS_DENIED, "a guest may bring only the key that it shows");
+    if ((has_user != NULL && has_user != user) || (has_node != 0 && has_node != node))
+        return refuse(reply, ERROR_ALREADY_EXISTS,
+                      "the key %s belongs to another %s: make a new one", key_id_brief(key).text,
+                      has_user != NULL ? "user" : "node");
+    return 0;
+}
+
+static unsigned founders_with_keys(const struct cluster *c)
+{
+    unsigned count = 0;
+
+    for (unsigned i = 0; i < c->access.node_count; i++)
+        count += find_node(c, c->access.nodes[i].node) == NULL;
+    return count;
+}
+
+static uint32_t node_keys_check(const struct cluster *c, const struct command *cmd,
+                                struct reply *reply)
+{
+    const struct key_id *keys = cmd->node_keys.keys;
+    uint32_t id = cmd->node_keys.node, code;
+    const struct node_keys *had = cluster_node_keys(c, id);
+
+    if (id == 0)
+        return refuse(reply, ERROR_INVALID_PARAMETER, "node 0");
+    if (node_is_gone(c, id))
+        return refuse(reply, ERROR_CLUSTER_NODE_NOT_MEMBER, "node %u was evicted", id);
+    code = key_check(c, &cmd->by, &keys[0], id, NULL, reply);
+    if (code == 0 && !key_id_is_none(&keys[1]))
+        code = key_check(c, &cmd->by, &keys[1], id, NULL, reply);
+    if (code != 0)
+        return code;
+    if (key_id_equal(&keys[0], &keys[1]))
+        return refuse(reply, ERROR_INVALID_PARAMETER, "the same key twice");
+    /* The founders' secret claims the place of a founder once. */
+    if (cmd->by.kind == AUTHOR_GUEST && had != NULL &&
+        memcmp(had->keys, keys, sizeof had->keys) != 0)
+        return refuse(reply, ERROR_ACCESS_DENIED,
+                      "node %u has a key already: `holdfast node invite` admits another one", id);
+    if (had == NULL && find_node(c, id) == NULL && founders_with_keys(c) == NODES_MAX)
+        return refuse(reply, ERROR_CLUSTER_TOO_MANY_NODES, "%u founders", (unsigned)NODES_MAX);
+    return 0;
+}
+
+void node_keys_enter(struct cluster *c, const struct node_keys *keys)
+{
+    const struct node_keys *had = cluster_node_keys(c, keys->node);
+    const struct node *n = cluster_node(c, keys->node);
+    bool two = !key_id_is_none(&keys->keys[1]);
+    char number[sizeof "node 4294967295"];
+
+    if (had != NULL && memcmp(had->keys, keys->keys, sizeof had->keys) == 0)
+        return;
+    node_keys_set(c, keys);
+    snprintf(number, sizeof number, "node %u", keys->node);
+    access_event(c, CAUSE_KEYS_CHANGED, "%s has %s%s%s", n != NULL ? n->name : number,
+                 key_id_brief(&keys->keys[0]).text, two ? " and " : "",
+                 two ? key_id_brief(&keys->keys[1]).text : "");
+    access_changed(c);
+}
+
+uint32_t apply_node_keys(struct cluster *c, const struct command *cmd, struct reply *reply)
+{
+    struct node_keys keys = {.node = cmd->node_keys.node};
+    uint32_t code = node_keys_check(c, cmd, reply);
+
+    if (code != 0)
+        return code;
+    memcpy(keys.keys, cmd->node_keys.keys, sizeof keys.keys);
+    node_keys_enter(c, &keys);
+    return 0;
+}
+
+/* ----------------------------------------------------------------- secure */
+
+static uint32_t secure_check(const struct cluster *c, const struct command *cmd,
+                             struct reply *reply)
+{
+    if (cmd->secure.on > 1)
+        return refuse(reply, ERROR_INVALID_PARAMETER, "on %u", cmd->secure.on);
+    if (cmd->secure.on == 0 && cmd->by.kind != AUTHOR_ROOT)
+        return refuse(reply, ERROR_ACCESS_DENIED,
+                      "only root on a member's own socket may open the cluster: run `holdfast "
+                      "cluster secure --off` there");
+    if (cmd->secure.on == 0 || c->access.secured)
+        return 0;
+    /* The founders propose this command until they see it applied. A late copy must not undo what
+     * an administrator has decided since. */
+    if (cmd->by.kind == AUTHOR_CLUSTER)
+        return c->access.opened ? refuse(reply, ERROR_INVALID_STATE, "it was opened on purpose")
+                                : 0;
+    for (unsigned i = 0; i < c->node_count; i++) {
+        const struct node *n = &c->nodes[i]->node;
+
+        if (cluster_node_keys(c, n->id) == NULL && !node_is_gone(c, n->id))
+            return refuse(reply, ERROR_INVALID_STATE,
+                          "%.100s has not announced a key, and would be shut out: start it, or "
+                          "evict it",
+                          n->name);
+    }
+    return 0;
+}
+
+uint32_t apply_cluster_secure(struct cluster *c, const struct command *cmd, struct reply *reply)
+{
+    uint32_t code = secure_check(c, cmd, reply);
+    bool on = cmd->secure.on != 0;
+
+    if (code != 0 || on == c->access.secured)
+        return code;
+    c->access.secured = on;
+    c->access.opened |= !on;
+    access_event(c, CAUSE_ACCESS_CHANGED, "the cluster is %s", on ? "secured" : "open");
+    access_changed(c);
+    return 0;
+}

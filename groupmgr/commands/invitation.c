@@ -1,0 +1,254 @@
+#include "groupmgr/commands/invitation.h"
+
+#include <string.h>
+
+#include "groupmgr/commands/access.h"
+#include "groupmgr/commands/handlers.h"
+#include "groupmgr/state/access_list.h"
+#include "groupmgr/state/refuse.h"
+
+enum { EXPIRED_KEPT_MS = 24 * 3600 * 1000 };
+
+static bool is_used(const struct invitation *i)
+{
+    return !key_id_is_none(&i->used_by);
+}
+
+static bool is_expired(const struct cluster *c, const struct invitation *i)
+{
+    return cluster_call_ms(c) > i->until_ms;
+}
+
+static enum access level_of(enum invitation_role role)
+{
+    return role == INVITE_READER ? ACCESS_READ : ACCESS_FULL;
+}
+
+/* ------------------------------------------------------- create and revoke */
+
+static struct invitation *oldest_spent(const struct cluster *c)
+{
+    for (unsigned at = 0; at < c->access.invitation_count; at++)
+        if (is_used(&c->access.invitations[at]) || is_expired(c, &c->access.invitations[at]))
+            return &c->access.invitations[at];
+    return NULL;
+}
+
+static uint32_t guest_name_check(const struct cluster *c, const struct command *cmd,
+                                 struct reply *reply)
+{
+    uint32_t number;
+
+    if (cmd->invite.role == INVITE_NODE)
+        return name_is_valid(cmd->name) ? 0 : refuse(reply, ERROR_INVALID_NAME, "name of the node");
+    if (entry_form_of(cmd->name, &number) != ENTRY_USER)
+        return refuse(reply, ERROR_INVALID_NAME,
+                      "a user's name has at most %u bytes, no colon and no blank, and is not root, "
+                      "cluster or anonymous",
+                      (unsigned)USER_NAME_BYTES_MAX);
+    const struct access_entry *e = entry_find(c, cmd->name);
+    if (e != NULL && e->denied)
+        return refuse(reply, ERROR_INVALID_STATE,
+                      "a denial wins over every grant: first `holdfast access remove %s`", e->name);
+    return e == NULL ? entry_room_check(c, reply) : 0;
+}
+
+static uint32_t create_check(const struct cluster *c, const struct command *cmd,
+                             struct reply *reply)
+{
+    if (cmd->invite.role < INVITE_NODE || cmd->invite.role > INVITE_ADMINISTRATOR)
+        return refuse(reply, ERROR_INVALID_PARAMETER, "role %u", cmd->invite.role);
+    if (invitation_id_is_none(&cmd->invite.id))
+        return refuse(reply, ERROR_INVALID_PARAMETER, "an invitation without an id");
+    if (cmd->invite.valid_s > INVITATION_VALID_S_MAX)
+        return refuse(reply, ERROR_INVALID_PARAMETER, "an invitation is valid for %u days at most",
+                      (unsigned)INVITATION_VALID_S_MAX / 86400);
+    if (cmd->by.kind != AUTHOR_CLUSTER && !author_may_invite(c, &cmd->by))
+        return refuse(reply, ERROR_ACCESS_DENIED, "node %u was evicted: call a member",
+                      cmd->by.node);
+    if (invitation_find(c, &cmd->invite.id) != NULL)
+        return refuse(reply, ERROR_ALREADY_EXISTS, "there is an invitation with this id");
+    if (c->access.invitation_count == INVITATIONS_MAX && oldest_spent(c) == NULL)
+        return refuse(reply, ERROR_NOT_ENOUGH_QUOTA,
+                      "%u invitations are open: `holdfast access revoke` makes room",
+                      (unsigned)INVITATIONS_MAX);
+    return guest_name_check(c, cmd, reply);
+}
+
+static void invitations_make_room(struct cluster *c)
+{
+    for (unsigned at = c->access.invitation_count; at-- > 0;) {
+        struct invitation *i = &c->access.invitations[at];
+
+        if (is_expired(c, i) && cluster_call_ms(c) - i->until_ms > EXPIRED_KEPT_MS)
+            invitation_remove(c, i);
+    }
+    if (c->access.invitation_count == INVITATIONS_MAX)
+        invitation_remove(c, oldest_spent(c));
+}
+
+uint32_t apply_invitation_create(struct cluster *c, const struct command *cmd, struct reply *reply)
+{
+    static const char *const as[] = {[INVITE_NODE] = "as a node",
+                                     [INVITE_READER] = "to read",
+                                     [INVITE_ADMINISTRATOR] = "with full access"};
+    uint32_t code = create_check(c, cmd, reply);
+    uint32_t valid_s = cmd->invite.valid_s != 0 ? cmd->invite.valid_s : INVITATION_VALID_S;
+    uint64_t now_ms = cluster_call_ms(c), valid_ms = 1000 * (uint64_t)valid_s;
+
+    if (code != 0)
+        return code;
+    struct invitation i = {
+        .id = cmd->invite.id,
+        .name = (char *)cmd->name,
+        .role = (enum invitation_role)cmd->invite.role,
+        .secrets = cmd->invite.secrets,
+        .until_ms = now_ms < UINT64_MAX - valid_ms ? now_ms + valid_ms : UINT64_MAX,
+        .by = cmd->by,
+    };
+    invitations_make_room(c);
+    invitation_insert(c, &i);
+    access_event(c, CAUSE_INVITED, "%s, %s, for %u s", i.name, as[i.role], valid_s);
+    return 0;
+}
+
+uint32_t apply_invitation_revoke(struct cluster *c, const struct command *cmd, struct reply *reply)
+{
+    struct invitation *i = invitation_find(c, &cmd->invite.id);
+
+    if (i == NULL)
+        return refuse(reply, ERROR_NOT_FOUND,
+                      "there is no such invitation: `holdfast access list --invitations`");
+    /* Success would make the caller believe that the guest is shut out. */
+    if (is_used(i))
+        return refuse(reply, ERROR_INVALID_STATE,
+                      "the invitation was used: `holdfast %s %.100s` shuts its guest out",
+                      i->role == INVITE_NODE ? "node evict" : "access remove", i->name);
+    access_event(c, CAUSE_INVITATION_REVOKED, "for %s", i->name);
+    invitation_remove(c, i);
+    return 0;
+}
+
+void invitations_limit(struct cluster *c, const char *name, enum access most)
+{
+    for (unsigned at = c->access.invitation_count; at-- > 0;) {
+        struct invitation *i = &c->access.invitations[at];
+
+        if (i->role == INVITE_NODE || is_used(i) || !name_equal(i->name, name) ||
+            level_of(i->role) <= most)
+            continue;
+        if (!is_expired(c, i))
+            access_event(c, CAUSE_INVITATION_REVOKED, "for %s: that user has lost access", i->name);
+        invitation_remove(c, i);
+    }
+}
+
+/* -------------------------------------------------------------------- use */
+
+/* Check that `key` may present the invitation `i` (NULL: unknown). `listed` says whether the key is
+ * listed under the invitation's name already. */
+static uint32_t use_check(const struct cluster *c, const struct invitation *i, bool as_node,
+                          const struct key_id *key, bool listed, struct reply *reply)
+{
+    const char *fault = NULL;
+
+    if (i == NULL)
+        fault = "is not known, or was revoked";
+    else if ((i->role == INVITE_NODE) != as_node)
+        fault = as_node ? "is for a user, not for a node" : "is for a node, not for a user";
+    else if (is_used(i) && !(listed && key_id_equal(&i->used_by, key)))
+        fault = "was used already";
+    else if (!is_used(i) && is_expired(c, i))
+        fault = "has expired";
+    if (fault == NULL)
+        return 0;
+    return refuse(reply, ERROR_ACCESS_DENIED,
+                  "the invitation %s: `holdfast %s invite NAME` on a member makes a new one", fault,
+                  as_node ? "node" : "user");
+}
+
+static void invitation_use(struct cluster *c, struct invitation *i, const struct key_id *key)
+{
+    i->used_by = *key;
+    c->access.digested = false;
+}
+
+uint32_t apply_user_join(struct cluster *c, const struct command *cmd, struct reply *reply)
+{
+    const struct key_id *key = &cmd->user_join.key;
+    struct invitation *i = invitation_find(c, &cmd->user_join.invitation);
+    struct access_entry *e = i != NULL ? entry_find(c, i->name) : NULL;
+    bool listed = e != NULL && !e->denied && key_id_equal(&e->key, key);
+    uint32_t code = use_check(c, i, false, key, listed, reply);
+
+    if (code == 0)
+        code = key_check(c, &cmd->by, key, 0, e, reply);
+    if (code == 0 && e == NULL)
+        code = entry_room_check(c, reply);
+    if (code != 0 || i == NULL || is_used(i))
+        return code;
+    if (e == NULL)
+        e = entry_insert(c, i->name);
+    e->key = *key;
+    e->granted = level_of(i->role);
+    invitation_use(c, i, key);
+    access_event(c, CAUSE_ACCESS_CHANGED, "%s has logged in with %s, and %s", e->name,
+                 key_id_brief(key).text,
+                 e->granted == ACCESS_FULL ? "has full access" : "may read");
+    access_changed(c);
+    return 0;
+}
+
+/* Check a NODE_JOIN that brings no invitation to a secured cluster. */
+static uint32_t uninvited_check(const struct cluster *c, const struct command *cmd,
+                                struct reply *reply)
+{
+    /* A join without an author was taken in while the cluster was still open. */
+    if (cmd->by.kind == AUTHOR_CLUSTER ||
+        (cmd->by.kind == AUTHOR_GUEST && c->settings.join_secret != JOIN_SECRET_ALWAYS))
+        return refuse(reply, ERROR_ACCESS_DENIED,
+                      "a new node needs an invitation: `holdfast node invite %.100s` on a member",
+                      cmd->name);
+    return 0;
+}
+
+uint32_t admission_check(const struct cluster *c, const struct command *cmd, struct reply *reply)
+{
+    const struct key_id *key = &cmd->join.key;
+    const struct node *namesake = cluster_node_by_name(c, cmd->name);
+    const struct invitation *i = invitation_find(c, &cmd->join.invitation);
+    uint32_t id = namesake != NULL ? namesake->id : 0, code = 0;
+    bool invited = !invitation_id_is_none(&cmd->join.invitation);
+    bool same_disk = namesake != NULL && strcmp(namesake->disk, cmd->join.disk) == 0;
+    bool listed = same_disk && node_with_key(c, key) == id;
+
+    if (c->level < ACCESS_LEVEL || (!c->access.secured && !invited && key_id_is_none(key)))
+        return 0;
+    if (invited)
+        code = use_check(c, i, true, key, listed, reply);
+    else if (c->access.secured && !listed)
+        code = uninvited_check(c, cmd, reply);
+    if (code != 0)
+        return code;
+    if (i != NULL && !name_equal(i->name, cmd->name))
+        return refuse(reply, ERROR_ACCESS_DENIED,
+                      "the invitation is for %.80s: give this machine that name, or invite %.80s",
+                      i->name, cmd->name);
+    /* Every reader knows the id of a member's folder, so that id proves nothing. */
+    if (!invited && same_disk && !listed && cluster_node_keys(c, id) != NULL)
+        return refuse(reply, ERROR_ACCESS_DENIED,
+                      "%.100s has another key: `holdfast node invite` admits a new one", cmd->name);
+    return key_check(c, &cmd->by, key, id, NULL, reply);
+}
+
+void admission_enter(struct cluster *c, const struct command *cmd, uint32_t id)
+{
+    struct invitation *i = invitation_find(c, &cmd->join.invitation);
+
+    if (c->level < ACCESS_LEVEL || key_id_is_none(&cmd->join.key))
+        return;
+    if (i != NULL)
+        invitation_use(c, i, &cmd->join.key);
+    if (node_with_key(c, &cmd->join.key) != id)
+        node_keys_enter(c, &(struct node_keys){.node = id, .keys = {cmd->join.key}});
+}

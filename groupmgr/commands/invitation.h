@@ -1,0 +1,21 @@
+/* Invitations: how a user or a node gets its key listed.
+ *
+ * An invitation admits one key under one name, within its time. The same key may present it again,
+ * since the answer may have been lost. That repeat changes nothing, and succeeds only while the key
+ * is still listed under the name: so an old token never undoes a removal or an eviction.
+ *
+ * The node that the guest called has checked the proof of the token. The state checks all else. */
+#ifndef HOLDFAST_GROUPMGR_COMMANDS_INVITATION_H
+#define HOLDFAST_GROUPMGR_COMMANDS_INVITATION_H
+
+#include "groupmgr/state/record.h"
+
+/* Remove the unused invitations that would give the user `name` more than `most`. */
+void invitations_limit(struct cluster *c, const char *name, enum access most);
+
+/* For a NODE_JOIN whose name and disk are valid: admission_check() checks its key, invitation and
+ * author, and returns 0 or refuses. admission_enter() then lists the key for node `id`. */
+uint32_t admission_check(const struct cluster *c, const struct command *cmd, struct reply *reply);
+void admission_enter(struct cluster *c, const struct command *cmd, uint32_t id);
+
+#endif

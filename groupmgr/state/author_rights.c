@@ -1,0 +1,165 @@
+/* What an author may do, under which name it is shown, and how a refusal is put to it. */
+#include <stdio.h>
+#include <string.h>
+
+#include "groupmgr/state/access_list.h"
+
+/* What all entries that match an author say together. */
+struct standing {
+    enum access granted;
+    const struct access_entry *denial; /* The first one; NULL: none. */
+    bool listed;
+};
+
+static void standing_add(struct standing *s, const struct access_entry *e)
+{
+    if (e == NULL)
+        return;
+    s->listed = true;
+    if (e->denied && s->denial == NULL)
+        s->denial = e;
+    if (e->granted > s->granted)
+        s->granted = e->granted;
+}
+
+static const struct access_entry *entry_of_number(const struct cluster *c, const char *prefix,
+                                                  uint32_t number)
+{
+    char name[sizeof "uid:4294967295"];
+
+    snprintf(name, sizeof name, "%s:%u", prefix, number);
+    return entry_find(c, name);
+}
+
+/* Write the name of the entry for the subject of `who`. False if no entry can have that name. */
+static bool subject_name(const struct author *who, struct author_text *ret)
+{
+    return who->subject != NULL &&
+           snprintf(ret->text, sizeof ret->text, "subject:%s", who->subject) <= NAME_BYTES_MAX &&
+           name_is_valid(ret->text);
+}
+
+static struct standing standing_of(const struct cluster *c, const struct author *who)
+{
+    struct standing s = {0};
+    struct author_text subject;
+
+    if (c->access.entry_count == 0)
+        return s;
+    if (who->kind == AUTHOR_UNIX) {
+        standing_add(&s, entry_of_number(c, "uid", who->uid));
+        for (unsigned i = 0; i < who->gid_count; i++)
+            standing_add(&s, entry_of_number(c, "gid", who->gids[i]));
+        if (who->uid == UNMAPPED_ID)
+            s.granted = ACCESS_NONE;
+    } else if (who->kind == AUTHOR_KEY) {
+        standing_add(&s, entry_with_key(c, &who->key));
+        if (subject_name(who, &subject))
+            standing_add(&s, entry_find(c, subject.text));
+    }
+    return s;
+}
+
+enum access cluster_access(const struct cluster *c, const struct author *who)
+{
+    if (who->kind == AUTHOR_CLUSTER || who->kind == AUTHOR_ROOT)
+        return ACCESS_FULL;
+    if (who->kind == AUTHOR_KEY && node_with_key(c, &who->key) != 0)
+        return ACCESS_FULL;
+    struct standing s = standing_of(c, who);
+    if (s.denial != NULL)
+        return ACCESS_NONE;
+    if (c->access.secured)
+        return s.granted;
+    if (who->kind == AUTHOR_UNIX)
+        return s.granted > ACCESS_READ ? s.granted : ACCESS_READ;
+    /* A listed user has its own level even in an open cluster, so that it can try that out. */
+    if (who->kind == AUTHOR_KEY || who->kind == AUTHOR_PLAIN)
+        return s.listed ? s.granted : ACCESS_FULL;
+    return ACCESS_NONE;
+}
+
+/* Drop the part of a character that snprintf() has left at the end. */
+static struct author_text whole_characters(struct author_text t)
+{
+    for (size_t len = strlen(t.text); !utf8_is_valid(t.text, len);)
+        t.text[--len] = '\0';
+    return t;
+}
+
+static struct author_text key_name(const struct cluster *c, const struct author *who)
+{
+    const struct access_entry *user = entry_with_key(c, &who->key);
+    const struct node *n = cluster_node(c, node_with_key(c, &who->key));
+    struct author_text t;
+
+    if (user != NULL)
+        snprintf(t.text, sizeof t.text, "%s", user->name);
+    else if (n != NULL)
+        snprintf(t.text, sizeof t.text, "node:%.250s", n->name);
+    else if (!subject_name(who, &t))
+        snprintf(t.text, sizeof t.text, "%s",
+                 key_id_is_none(&who->key) ? "anonymous" : key_id_brief(&who->key).text);
+    return whole_characters(t);
+}
+
+struct author_text author_name(const struct cluster *c, const struct author *who)
+{
+    struct author_text t = {"anonymous"};
+
+    if (who->kind == AUTHOR_CLUSTER)
+        return (struct author_text){"cluster"};
+    if (who->kind == AUTHOR_ROOT && who->uid == 0)
+        return (struct author_text){"root"};
+    if (who->kind == AUTHOR_KEY || who->kind == AUTHOR_GUEST)
+        return key_name(c, who);
+    if (who->kind == AUTHOR_ROOT || who->kind == AUTHOR_UNIX)
+        snprintf(t.text, sizeof t.text, "uid:%u", who->uid);
+    return t;
+}
+
+struct author_text author_refusal(const struct cluster *c, const struct author *who,
+                                  enum access needed)
+{
+    static const char LOGIN[] =
+        "`holdfast user invite NAME` on a node prints the command to log in";
+    const char *level = needed == ACCESS_FULL ? "full" : "read";
+    struct standing s = standing_of(c, who);
+    struct author_text name = author_name(c, who), t;
+    size_t size = sizeof t.text;
+
+    if (who->kind == AUTHOR_GUEST)
+        snprintf(t.text, size, "a guest may only join: connect again once it has joined");
+    else if (s.denial != NULL)
+        snprintf(t.text, size,
+                 "%.64s is denied access. An administrator can lift that: `holdfast access remove "
+                 "%.100s`",
+                 name.text, s.denial->name);
+    else if (who->kind == AUTHOR_UNIX && who->uid == UNMAPPED_ID)
+        snprintf(t.text, size,
+                 "%.16s stands for every unmapped user, and cannot be granted access: "
+                 "call as root or as another user",
+                 name.text);
+    else if (who->kind == AUTHOR_UNIX || s.listed || strncmp(name.text, "subject:", 8) == 0)
+        snprintf(t.text, size,
+                 "%.64s %s. An administrator can allow it: `holdfast access grant %.80s --%s`",
+                 name.text,
+                 cluster_access(c, who) == ACCESS_READ ? "may read, not change" : "has no access",
+                 name.text, level);
+    else if (who->kind == AUTHOR_KEY && !key_id_is_none(&who->key))
+        snprintf(t.text, size, "this cluster does not list the key %.23s: %s", name.text, LOGIN);
+    else
+        snprintf(t.text, size, "this cluster is secured, and takes no call without a key: %s",
+                 LOGIN);
+    return whole_characters(t);
+}
+
+const char *author_kind_name(enum author_kind kind)
+{
+    static const char *const names[AUTHOR_KIND_END] = {
+        [AUTHOR_CLUSTER] = "cluster", [AUTHOR_ROOT] = "root",   [AUTHOR_UNIX] = "unix",
+        [AUTHOR_KEY] = "key",         [AUTHOR_PLAIN] = "plain", [AUTHOR_GUEST] = "guest",
+    };
+
+    return (unsigned)kind < AUTHOR_KIND_END ? names[kind] : "?";
+}
