@@ -53,7 +53,9 @@ CLUSAPI   := $(call objects,$(call sources,clusapi))
 # What properties there are and what they mean, as plain data: for the command.
 PROPERTIES := $(call objects,groupmgr/state/common_table.c groupmgr/state/common_meaning.c $(TYPES_DATA))
 # What the client side needs of net/: no libuv.
-CLIENTNET := $(call objects,$(addprefix net/,client.c client_connect.c facing.c once.c reachable.c resolve.c socket.c address.c msgpack.c msgpack_scan.c))
+CLIENTNET := $(filter-out $(BUILD)/net/rpc%,$(NET))
+# What the monitor needs of net/: no GnuTLS, whose start would cost each guardian 5 ms.
+PLAINNET  := $(call objects,$(wildcard net/rpc*.c net/msgpack*.c) net/address.c net/resolve.c net/socket.c)
 
 LIBS_BASE    := -lm
 LIBS_CLIENT  := -lmsgpackc
@@ -80,16 +82,16 @@ build: $(PROGRAMS) $(BUILD)/clusapi.pc
 
 $(BUILD)/holdfastd: $(BUILD)/node/main.o $(NODE) $(CONSENSUS) $(RESOURCES) $(GROUPMGR) $(NET) $(BASE)
 	@$(if $(V),,echo "  LINK  $@")
-	$(Q)$(CC) $(LDFLAGS) -o $@ $^ $(LIBS_NODE) $(LIBS_NET) $(LIBS_BASE)
-$(BUILD)/holdfast-monitor: $(BUILD)/resources/main.o $(RESOURCES) $(NET) $(BASE)
+	$(Q)$(CC) $(LDFLAGS) -o $@ $^ $(LIBS_NODE) $(LIBS_NET) $(LIBS_TLS) $(LIBS_BASE)
+$(BUILD)/holdfast-monitor: $(BUILD)/resources/main.o $(RESOURCES) $(PLAINNET) $(BASE)
 	@$(if $(V),,echo "  LINK  $@")
 	$(Q)$(CC) $(LDFLAGS) -o $@ $^ $(LIBS_NET) $(LIBS_BASE)
 $(BUILD)/holdfast: $(BUILD)/cli/main.o $(CLI) $(PROPERTIES) $(CLIENTNET) $(BASE)
 	@$(if $(V),,echo "  LINK  $@")
-	$(Q)$(CC) $(LDFLAGS) -o $@ $^ -ljansson $(LIBS_CLIENT) $(LIBS_BASE)
+	$(Q)$(CC) $(LDFLAGS) -o $@ $^ -ljansson $(LIBS_CLIENT) $(LIBS_TLS) $(LIBS_BASE)
 $(BUILD)/libclusapi.so: $(CLUSAPI) $(CLIENTNET) $(BASE)
 	@$(if $(V),,echo "  LINK  $@")
-	$(Q)$(CC) $(LDFLAGS) -shared -Wl,-soname,libclusapi.so.0 -o $@ $^ $(LIBS_CLIENT) $(LIBS_BASE)
+	$(Q)$(CC) $(LDFLAGS) -shared -Wl,-soname,libclusapi.so.0 -o $@ $^ $(LIBS_CLIENT) $(LIBS_TLS) $(LIBS_BASE)
 	$(Q)ln -sf libclusapi.so $(BUILD)/libclusapi.so.0
 $(BUILD)/clusapi/%.o: CPPFLAGS += -Iclusapi/include
 $(foreach name,$(DRIVER_NAMES),$(eval $(BUILD)/drivers/$(name): $(call driver_own,$(name))))
@@ -125,7 +127,7 @@ $(BUILD)/tests/unit-base: $(call tests_of,base) $(BASE)
 	$(Q)$(CC) $(LDFLAGS) -o $@ $^ -lcriterion $(LIBS_BASE)
 $(BUILD)/tests/unit-net: $(call tests_of,net) $(NET) $(BASE)
 	@$(if $(V),,echo "  LINK  $@")
-	$(Q)$(CC) $(LDFLAGS) -o $@ $^ -lcriterion $(LIBS_NET) $(LIBS_BASE)
+	$(Q)$(CC) $(LDFLAGS) -o $@ $^ -lcriterion $(LIBS_NET) $(LIBS_TLS) $(LIBS_BASE)
 # Calls between the shelves of groupmgr/ and resources/ go down only: each links without those above it.
 SHELF_STATE := $(call objects,$(wildcard groupmgr/state/*.c))
 SHELF_RULES := $(SHELF_STATE) $(call objects,$(wildcard groupmgr/rules/*.c))
@@ -139,8 +141,8 @@ $(BUILD)/tests/shelf-rules: $(SHELF_RULES) $(BASE)
 $(BUILD)/tests/shelf-commands: $(SHELF_COMMANDS) $(BASE)
 $(BUILD)/tests/shelf-groupmgr: $(GROUPMGR) $(BASE)
 $(BUILD)/tests/shelf-run: $(SHELF_RUN) $(BASE)
-$(BUILD)/tests/shelf-types: $(SHELF_TYPES) $(NET) $(BASE)
-$(BUILD)/tests/shelf-monitor: $(SHELF_MONITOR) $(NET) $(BASE)
+$(BUILD)/tests/shelf-types: $(SHELF_TYPES) $(PLAINNET) $(BASE)
+$(BUILD)/tests/shelf-monitor: $(SHELF_MONITOR) $(PLAINNET) $(BASE)
 $(SHELVES):
 	@mkdir -p $(@D)
 	$(Q)$(CC) $(LDFLAGS) -Wl,--defsym=main=0 -o $@ $^ $(LIBS_NET) $(LIBS_BASE)
@@ -150,24 +152,24 @@ $(BUILD)/tests/unit-groupmgr: $(call tests_of,groupmgr) $(GROUPMGR) $(BASE) \
 	$(Q)$(CC) $(LDFLAGS) -o $@ $^ -lcriterion $(LIBS_CLIENT) $(LIBS_BASE)
 $(BUILD)/tests/unit-consensus: $(call tests_of,consensus) $(CONSENSUS) $(NET) $(BASE)
 	@$(if $(V),,echo "  LINK  $@")
-	$(Q)$(CC) $(LDFLAGS) -o $@ $^ -lcriterion $(LIBS_NODE) $(LIBS_NET) $(LIBS_BASE)
+	$(Q)$(CC) $(LDFLAGS) -o $@ $^ -lcriterion $(LIBS_NODE) $(LIBS_NET) $(LIBS_TLS) $(LIBS_BASE)
 # Random lives of a log on real files: tests/log_lives/main.c.
 $(BUILD)/tests/log-lives: $(call tests_of,log_lives) $(CONSENSUS) $(NET) $(BASE)
 	@$(if $(V),,echo "  LINK  $@")
-	$(Q)$(CC) $(LDFLAGS) -o $@ $^ $(LIBS_NODE) $(LIBS_NET) $(LIBS_BASE)
+	$(Q)$(CC) $(LDFLAGS) -o $@ $^ $(LIBS_NODE) $(LIBS_NET) $(LIBS_TLS) $(LIBS_BASE)
 $(BUILD)/tests/unit-resources: $(call tests_of,resources) $(RESOURCES) $(NET) $(BASE) \
         $(call objects,resources/driver/driver.c resources/driver/program.c) | $(BUILD)/holdfast-monitor $(DRIVERS)
 	@$(if $(V),,echo "  LINK  $@")
-	$(Q)$(CC) $(LDFLAGS) -o $@ $^ -lcriterion $(LIBS_NET) $(LIBS_BASE)
+	$(Q)$(CC) $(LDFLAGS) -o $@ $^ -lcriterion $(LIBS_NET) $(LIBS_TLS) $(LIBS_BASE)
 $(BUILD)/tests/unit-node: $(call tests_of,node) $(NODE) $(CONSENSUS) $(RESOURCES) $(GROUPMGR) $(NET) $(BASE)
 	@$(if $(V),,echo "  LINK  $@")
-	$(Q)$(CC) $(LDFLAGS) -o $@ $^ -lcriterion $(LIBS_NODE) $(LIBS_NET) $(LIBS_BASE)
+	$(Q)$(CC) $(LDFLAGS) -o $@ $^ -lcriterion $(LIBS_NODE) $(LIBS_NET) $(LIBS_TLS) $(LIBS_BASE)
 $(BUILD)/tests/unit-cli: $(call tests_of,cli) $(CLI) $(PROPERTIES) $(CLIENTNET) $(BASE)
 	@$(if $(V),,echo "  LINK  $@")
-	$(Q)$(CC) $(LDFLAGS) -o $@ $^ -lcriterion -ljansson $(LIBS_CLIENT) $(LIBS_BASE)
+	$(Q)$(CC) $(LDFLAGS) -o $@ $^ -lcriterion -ljansson $(LIBS_CLIENT) $(LIBS_TLS) $(LIBS_BASE)
 $(BUILD)/tests/unit-clusapi: $(call tests_of,clusapi) $(CLUSAPI) $(CLIENTNET) $(BASE)
 	@$(if $(V),,echo "  LINK  $@")
-	$(Q)$(CC) $(LDFLAGS) -o $@ $^ -lcriterion $(LIBS_CLIENT) $(LIBS_BASE)
+	$(Q)$(CC) $(LDFLAGS) -o $@ $^ -lcriterion $(LIBS_CLIENT) $(LIBS_TLS) $(LIBS_BASE)
 $(BUILD)/tests/clusapi/%.o: CPPFLAGS += -Iclusapi/include
 
 # `make unit-base` and its kin: build with sanitizers and run one part's tests.
@@ -402,7 +404,7 @@ $(BUILD)/tests/bench/groupmgr: $(call bench_objects,groupmgr.c) $(GROUPMGR) \
 	@$(if $(V),,echo "  LINK  $@")
 	$(Q)$(CC) $(LDFLAGS) -o $@ $^ -lmsgpackc $(LIBS_BASE)
 
-$(BUILD)/tests/bench/ending: $(call bench_objects,ending.c) $(RESOURCES) $(NET) $(BASE)
+$(BUILD)/tests/bench/ending: $(call bench_objects,ending.c) $(RESOURCES) $(PLAINNET) $(BASE)
 	@$(if $(V),,echo "  LINK  $@")
 	$(Q)$(CC) $(LDFLAGS) -o $@ $^ $(LIBS_NET) $(LIBS_BASE)
 
@@ -509,7 +511,7 @@ $(BUILD)/sim/resources/monitor_link.o $(BUILD)/sim/resources/monitor/lease.o $(B
 $(BUILD)/tests/sim/sim: $(SIM_OBJECTS)
 	@$(if $(V),,echo "  LINK  $@")
 	$(Q)$(CC) $(LDFLAGS) $(addprefix -Wl$(comma)--wrap=,$(SIM_WRAPPED)) -o $@ $^ \
-	    -lraft -lmsgpackc -lz $(LIBS_BASE)
+	    -lraft -lmsgpackc -lz $(LIBS_TLS) $(LIBS_BASE)
 
 # `make sim SEEDS=n [FROM=s]`: fresh histories on all cores.
 SEEDS = 200

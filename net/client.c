@@ -2,11 +2,8 @@
 
 #include <assert.h>
 #include <errno.h>
-#include <poll.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/socket.h>
-#include <unistd.h>
 
 #include "base/clock.h"
 #include "base/error.h"
@@ -21,10 +18,9 @@
  * call would look lost. */
 #define NODE_FRAME_MAX ((size_t)4 << 20)
 #define CLIENT_NOTIFICATIONS_MAX ((size_t)64 << 20)
-#define CLIENT_READ_SIZE ((size_t)16 << 10)
 
 struct client {
-    int fd;
+    struct client_stream stream;
     bool broken; /* The stream cannot be read any further: no more calls. */
     uint32_t call_id;
     char *peer;
@@ -35,88 +31,55 @@ struct client {
     size_t notifications_start;
 };
 
+uint32_t client_open_tls(const struct address *address, struct tls_key *key, unsigned timeout_ms,
+                         struct client **ret, char **ret_why)
+{
+    uint64_t deadline_ms = clock_boot_ms() + timeout_ms;
+    struct client *c = xcalloc(1, sizeof *c);
+    char text[300];
+    char *why = NULL;
+    uint32_t code;
+
+    c->stream.fd = -1;
+    c->peer = xstrdup(address_format(address, text, sizeof text));
+    code = client_connect(address, deadline_ms, &c->stream.fd, &why);
+    if (code == ERROR_SUCCESS && key != NULL)
+        code = client_stream_shake(&c->stream, key, c->peer, deadline_ms, &why);
+    if (code == ERROR_SUCCESS) {
+        *ret = c;
+        return ERROR_SUCCESS;
+    }
+    if (ret_why != NULL)
+        *ret_why = why;
+    else
+        free(why);
+    client_close(c);
+    return code;
+}
+
 uint32_t client_open(const struct address *address, unsigned timeout_ms, struct client **ret,
                      char **ret_why)
 {
-    char text[300];
-    char *why = NULL;
-    struct client *c;
-    int fd = -1;
-    uint32_t code = client_connect(address, clock_boot_ms() + timeout_ms, &fd, &why);
+    return client_open_tls(address, NULL, timeout_ms, ret, ret_why);
+}
 
-    if (code != ERROR_SUCCESS) {
-        if (ret_why != NULL)
-            *ret_why = why;
-        else
-            free(why);
-        return code;
-    }
-    c = xcalloc(1, sizeof *c);
-    c->fd = fd;
-    c->peer = xstrdup(address_format(address, text, sizeof text));
-    *ret = c;
-    return ERROR_SUCCESS;
+const struct tls_peer *client_tls(const struct client *c)
+{
+    return c->stream.session != NULL ? c->stream.engine->peer(c->stream.session) : NULL;
 }
 
 void client_close(struct client *c)
 {
     if (c == NULL)
         return;
-    close(c->fd);
+    client_stream_close(&c->stream);
     free(c->peer);
     bytes_release(&c->in);
     bytes_release(&c->notifications);
     free(c);
 }
 
-/* ----------------------------------------------------------------- streams */
-
-/* Send a whole frame. Returns 0 or an errno. */
-static int send_all(struct client *c, const struct bytes *frame, uint64_t deadline_ms)
-{
-    size_t sent = 0;
-
-    while (sent < frame->len) {
-        ssize_t n = send(c->fd, frame->data + sent, frame->len - sent, MSG_NOSIGNAL);
-        int rc = 0;
-
-        if (n >= 0) {
-            sent += (size_t)n;
-            continue;
-        }
-        if (errno == EAGAIN || errno == EWOULDBLOCK)
-            rc = client_poll(c->fd, POLLOUT, deadline_ms);
-        else if (errno != EINTR)
-            rc = errno;
-        if (rc != 0)
-            return rc;
-    }
-    return 0;
-}
-
-/* Read the bytes that are there, or wait for some. Returns 0 or an errno; ECONNRESET at the
- * end of the stream. */
-static int receive_some(struct client *c, uint64_t deadline_ms)
-{
-    for (;;) {
-        uint8_t *room = bytes_reserve(&c->in, CLIENT_READ_SIZE);
-        ssize_t n = recv(c->fd, room, c->in.size - c->in.len, 0);
-        int rc = 0;
-
-        if (n > 0) {
-            c->in.len += (size_t)n;
-            return 0;
-        }
-        if (n == 0)
-            return ECONNRESET;
-        if (errno == EAGAIN || errno == EWOULDBLOCK)
-            rc = client_poll(c->fd, POLLIN, deadline_ms);
-        else if (errno != EINTR)
-            rc = errno;
-        if (rc != 0)
-            return rc;
-    }
-}
+/* ------------------------------------------------------------------ frames */
 
 /* Wait for a whole frame. Returns 0 with a frame that is valid until the next call, or an errno;
  * EBADMSG if the bytes are not a frame. */
@@ -141,7 +104,7 @@ static int receive_frame(struct client *c, uint64_t deadline_ms, const uint8_t *
         }
         bytes_consume(&c->in, c->in_start);
         c->in_start = 0;
-        rc = receive_some(c, deadline_ms);
+        rc = client_stream_receive(&c->stream, &c->in, deadline_ms);
         if (rc != 0)
             return rc;
     }
@@ -270,7 +233,7 @@ uint32_t client_call(struct client *c, const char *method, const struct bytes *p
         *message_at = "the call has more than 4 MiB, and a node takes no more at once";
         return ERROR_INVALID_PARAMETER;
     }
-    rc = send_all(c, &frame, deadline_ms);
+    rc = client_stream_send(&c->stream, &frame, deadline_ms);
     bytes_release(&frame);
     if (rc == 0)
         rc = response_wait(c, deadline_ms, a, &code, &result, message_at);

@@ -27,11 +27,12 @@
  *   address.h   `host:port` and `unix:/path`
  *   rpc.h       servers and connections on a libuv loop
  *   client.h    the blocking client, without libuv
+ *   tls.h       keys, and what a connection proves; voucher.h: keys that a reader does not know yet
  *   once.h      how a client repeats a change
  *   facing.h, reachable.h   at which addresses other machines reach this one
  *
  * and inside: rpc_private.h (how rpc_*.c share a connection), client_private.h,
- * socket.h and resolve.h (what both sides need of the system).
+ * tls_session.h, socket.h and resolve.h (what both sides need of the system).
  *
  * Include the header that you use; this one is only for reading. */
 #ifndef HOLDFAST_NET_NET_H

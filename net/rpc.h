@@ -99,7 +99,9 @@ struct rpc_dial_options {
     unsigned lookup_timeout_ms;
     unsigned user_timeout_ms;
     /* Speak TLS and show this key; NULL: plain. The dial holds the key. `done` is called after the
-     * handshake. The caller judges rpc_conn_tls() before it sends anything secret. */
+     * handshake. The caller judges rpc_conn_tls() before it sends anything secret.
+     * ERROR_NOT_SUPPORTED: the server closed the connection without a word of TLS, as one without a
+     * key does. Anybody on the way can cause that, so it is no reason to trust plain TCP. */
     struct tls_key *key;
 };
 /* A `lookup_timeout_ms` for callers that dial until they succeed. The limit is long because a
@@ -164,7 +166,8 @@ struct rpc_conn *rpc_request_conn(const struct rpc_request *r);
  * with the stream, or with NULL if the connection ended first. The caller owns the stream, which
  * was allocated with malloc: uv_close it, and free it in the close callback. `c` is freed, closed()
  * is not called. If the peer has sent more bytes too early, it has broken a rule, and `done` gets
- * NULL. Used for raft, which speaks its own protocol after the handshake. */
+ * NULL. A TLS connection cannot be detached: it ends, and `done` gets NULL.
+ * Used for raft, which speaks its own protocol after the handshake. */
 void rpc_detach(struct rpc_conn *c, void (*done)(uv_stream_t *stream, void *data), void *data);
 
 #endif

@@ -46,6 +46,8 @@ static void conn_free(struct rpc_conn *c)
     bytes_release(&c->in);
     bytes_release(&c->out);
     bytes_release(&c->writing);
+    rpc_tls_release(c);
+    free(c->gids);
     free(c->peer);
     free(c);
 }
@@ -144,7 +146,7 @@ void rpc_detach(struct rpc_conn *c, void (*done)(uv_stream_t *stream, void *data
     c->detached_data = data;
     if (c->state == RPC_ENDED)
         return;
-    if (c->state != RPC_OPEN) {
+    if (c->state != RPC_OPEN || c->tls.phase != RPC_PLAIN) {
         rpc_end(c, ERROR_OPERATION_ABORTED);
         return;
     }
@@ -277,9 +279,13 @@ struct rpc_conn *rpc_conn_new(uv_loop_t *loop, uv_stream_t *stream, const struct
 
     uv_fileno((uv_handle_t *)stream, &fd);
     c->peer = socket_peer_text(fd);
-    c->uid = socket_peer_uid(fd);
-    c->pid = socket_peer_pid(fd);
     c->local = socket_is_unix(fd);
+    c->uid = -1;
+    if (c->local) {
+        c->uid = socket_peer_uid(fd);
+        c->pid = socket_peer_pid(fd);
+        c->gid_count = socket_peer_gids(fd, &c->gids);
+    }
     rpc_read_start(c);
     return c;
 }
@@ -314,7 +320,7 @@ const char *rpc_conn_peer(const struct rpc_conn *c)
 
 size_t rpc_conn_waiting(const struct rpc_conn *c)
 {
-    return c->out.len + c->writing.len;
+    return c->out.len - c->tls.sealed + c->tls.wire.len + c->writing.len;
 }
 
 long rpc_conn_uid(const struct rpc_conn *c)
@@ -325,6 +331,12 @@ long rpc_conn_uid(const struct rpc_conn *c)
 long rpc_conn_pid(const struct rpc_conn *c)
 {
     return c->pid;
+}
+
+unsigned rpc_conn_gids(const struct rpc_conn *c, const uint32_t **ret)
+{
+    *ret = c->gids;
+    return c->gid_count;
 }
 
 bool rpc_conn_is_local(const struct rpc_conn *c)

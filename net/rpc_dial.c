@@ -35,6 +35,7 @@ struct rpc_dial {
     uint32_t code; /* Error of the last address that failed. */
     struct lookup *lookup;
     struct attempt *attempt;
+    struct rpc_conn *shaking; /* Connected, and in its handshake. */
     struct addrinfo *list; /* Owned. */
     struct addrinfo *next; /* To be tried after the present one. */
 };
@@ -66,12 +67,19 @@ static void on_dial_closed(uv_handle_t *timer)
 
     if (d->list != NULL)
         freeaddrinfo(d->list);
+    if (d->options.key != NULL)
+        tls_engine_of(d->options.key)->key_drop(d->options.key);
     free(d);
 }
 
 static void dial_end(struct rpc_dial *d)
 {
     attempt_drop(d);
+    if (d->shaking != NULL) {
+        d->shaking->data = NULL;
+        rpc_close(d->shaking);
+        d->shaking = NULL;
+    }
     if (d->lookup != NULL) {
         d->lookup->dial = NULL;
         uv_cancel((uv_req_t *)&d->lookup->request);
@@ -90,16 +98,43 @@ static void dial_fail(struct rpc_dial *d, uint32_t code)
     done(NULL, code, data);
 }
 
-/* The attempt has succeeded: its stream becomes a connection. */
-static void dial_succeed(struct rpc_dial *d, uv_stream_t *stream)
+/* Hand the connection over to the caller. */
+static void dial_succeed(struct rpc_conn *c, void *dial)
 {
-    rpc_dialed done = d->done;
-    void *data = d->options.data;
-    struct rpc_conn *c =
-        rpc_conn_new(d->loop, stream, &d->limits, d->options.handlers, d->options.data);
+    struct rpc_dial *d = dial;
 
+    c->handlers = d->options.handlers;
+    c->data = d->options.data;
+    d->shaking = NULL;
     dial_end(d);
-    done(c, ERROR_SUCCESS, data);
+    d->done(c, ERROR_SUCCESS, c->data); /* `d` lives until its timer has closed. */
+}
+
+static void on_closed_while_shaking(struct rpc_conn *c, uint32_t code, void *dial)
+{
+    struct rpc_dial *d = dial;
+
+    (void)c;
+    if (d == NULL)
+        return; /* The dial has ended first. */
+    d->shaking = NULL;
+    dial_fail(d, code != ERROR_SUCCESS ? code : (uint32_t)ERROR_CONNECTION_ABORTED);
+}
+
+/* The attempt has succeeded: its stream becomes a connection. */
+static void dial_connected(struct rpc_dial *d, uv_stream_t *stream)
+{
+    static const struct rpc_handlers while_shaking = {.closed = on_closed_while_shaking};
+    struct rpc_conn *c = rpc_conn_new(d->loop, stream, &d->limits, &while_shaking, d);
+    uint64_t now = uv_now(d->loop);
+
+    if (d->options.key == NULL) {
+        dial_succeed(c, d);
+        return;
+    }
+    d->shaking = c;
+    uv_timer_start(&d->timer, on_timer, d->deadline_ms > now ? d->deadline_ms - now : 0, 0);
+    rpc_tls_begin(c, d->options.key, dial_succeed);
 }
 
 void rpc_dial_cancel(struct rpc_dial *d)
@@ -135,7 +170,7 @@ static void on_connected(uv_connect_t *request, int status)
     }
     if (!d->address.is_unix)
         socket_tune_tcp(fd, d->options.user_timeout_ms);
-    dial_succeed(d, stream);
+    dial_connected(d, stream);
 }
 
 static struct attempt *attempt_new(struct rpc_dial *d)
@@ -299,7 +334,7 @@ static void on_timer(uv_timer_t *timer)
     }
     d->code = ERROR_TIMEOUT;
     attempt_drop(d);
-    if (uv_now(d->loop) < d->deadline_ms)
+    if (d->shaking == NULL && uv_now(d->loop) < d->deadline_ms)
         dial_next(d);
     else
         dial_fail(d, ERROR_TIMEOUT);
@@ -318,6 +353,8 @@ struct rpc_dial *rpc_dial(uv_loop_t *loop, const struct address *address,
     if (options->limits != NULL)
         d->limits = *options->limits;
     d->options.limits = NULL;
+    if (options->key != NULL)
+        tls_engine_of(options->key)->key_hold(options->key);
     d->done = done;
     uv_timer_init(loop, &d->timer);
     d->timer.data = d;

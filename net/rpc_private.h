@@ -3,6 +3,7 @@
  *   rpc_conn.c    from a stream to closed(); detaching; the timer
  *   rpc_read.c    bytes to messages to handlers
  *   rpc_write.c   the output queue and the end of the loop's turn
+ *   rpc_tls.c     TLS between the socket and those two
  *   rpc_call.c    calls of this side, their answers and time-outs
  *   rpc_request.c requests of the peer and this side's replies
  *   rpc_server.c  accepting; rpc_listen.c makes the sockets
@@ -16,6 +17,7 @@
 
 #include "net/msgpack.h"
 #include "net/rpc.h"
+#include "net/tls_session.h"
 
 enum rpc_state {
     RPC_OPEN,      /* Frames are read and dispatched. */
@@ -41,6 +43,25 @@ struct rpc_request {
     struct rpc_request *prev, *next;
 };
 
+enum rpc_tls_phase {
+    RPC_PLAIN,
+    RPC_UNDECIDED, /* Accepted by a server with a key; the first byte has not arrived. */
+    RPC_SHAKING,
+    RPC_SECURE,
+};
+
+/* Output stays in `out` while the phase is RPC_UNDECIDED or RPC_SHAKING. */
+struct rpc_tls {
+    enum rpc_tls_phase phase;
+    const struct tls_engine *engine;
+    struct tls_key *offer; /* RPC_UNDECIDED: the server's key, held. */
+    struct tls_session *session;
+    struct bytes wire; /* Encrypted, not yet given to the kernel. */
+    size_t sealed;     /* Bytes at the start of `out` that have been encrypted. */
+    bool finished, peer_finished; /* This side, or the peer, has said that it sends no more. */
+    void (*shaken)(struct rpc_conn *c, void *data);
+};
+
 struct rpc_conn {
     uv_loop_t *loop;
     uv_stream_t *stream; /* Owned; a block of its own, so that it can be handed out. */
@@ -57,7 +78,10 @@ struct rpc_conn {
     struct rpc_limits limits; /* With the defaults filled in. */
     char *peer;
     long uid, pid;
+    uint32_t *gids;
+    unsigned gid_count;
     bool local;
+    struct rpc_tls tls;
 
     struct rpc_server *server; /* NULL if dialled, ended or detached. */
     struct rpc_conn *prev, *next;
@@ -121,6 +145,21 @@ void rpc_out_queued(struct rpc_conn *c);
 /* Have turn_end() of rpc_write.c run in this turn of the loop, before the loop blocks. */
 void rpc_turn_schedule(struct rpc_conn *c);
 void rpc_turn_init(struct rpc_conn *c);
+
+/* -------------------------------------------------------------- rpc_tls.c */
+
+/* Let the first byte of an accepted connection decide whether it speaks TLS. */
+void rpc_tls_offer(struct rpc_conn *c, struct tls_key *key);
+/* Begin a client's handshake. `shaken` is called at its end, before any message is dispatched. */
+void rpc_tls_begin(struct rpc_conn *c, struct tls_key *key,
+                   void (*shaken)(struct rpc_conn *c, void *data));
+/* Take `len` bytes that were read to the end of `c->in`, and leave there what they mean. */
+void rpc_tls_received(struct rpc_conn *c, size_t len);
+/* Encrypt a piece of `c->out` into `c->tls.wire`. */
+void rpc_tls_seal(struct rpc_conn *c);
+/* Return whether this side has begun a handshake, and the peer has not sent a byte. */
+bool rpc_tls_is_unheard(const struct rpc_conn *c);
+void rpc_tls_release(struct rpc_conn *c);
 
 /* ------------------------------------------------------------- rpc_call.c */
 

@@ -8,6 +8,8 @@
 #define READ_SIZE ((size_t)16 << 10)
 #define READ_ROOM_MIN ((size_t)4 << 10)
 
+static void read_ended(struct rpc_conn *c, int rc);
+
 bool rpc_is_stalled(const struct rpc_conn *c)
 {
     return c->in_flight >= c->limits.in_flight_max;
@@ -126,6 +128,8 @@ void rpc_dispatch(struct rpc_conn *c)
         return;
     if (rpc_is_stalled(c))
         uv_read_stop(c->stream);
+    else if (c->tls.peer_finished)
+        read_ended(c, UV_EOF);
     else
         rpc_read_start(c);
 }
@@ -149,6 +153,8 @@ static void read_ended(struct rpc_conn *c, int rc)
 {
     if (c->state == RPC_DRAINING)
         rpc_end(c, ERROR_OPERATION_ABORTED);
+    else if (rpc_tls_is_unheard(c))
+        rpc_end(c, ERROR_NOT_SUPPORTED); /* A server without TLS takes a handshake for garbage. */
     else if (c->in.len > 0)
         rpc_fault(c, "the stream ended inside a message (%s)", uv_err_name(rc));
     else
@@ -164,9 +170,11 @@ static void on_read(uv_stream_t *stream, ssize_t nread, const uv_buf_t *buf)
         read_ended(c, (int)nread);
         return;
     }
-    if (c->state == RPC_DRAINING || nread == 0)
+    /* A draining connection needs only the end of the handshake, so that its output can leave. */
+    if (nread == 0 || (c->state == RPC_DRAINING &&
+                       (c->tls.phase == RPC_PLAIN || c->tls.phase == RPC_SECURE)))
         return;
-    c->in.len += (size_t)nread;
+    rpc_tls_received(c, (size_t)nread);
     rpc_dispatch(c);
 }
 

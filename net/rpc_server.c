@@ -26,6 +26,7 @@ struct rpc_server {
     void (*accepted)(struct rpc_conn *c, void *data);
     void *data;
     struct rpc_limits limits;
+    struct tls_key *key; /* Held; NULL: connections are plain. */
     struct rpc_listening listening;
     uv_poll_t polls[RPC_LISTENERS_MAX];
     uv_timer_t pause;
@@ -71,6 +72,8 @@ static void conn_accepted(struct rpc_server *s, int fd)
     if (c->state == RPC_OPEN) {
         c->server = s;
         DL_APPEND(s->conns, c);
+        if (s->key != NULL && !c->local)
+            rpc_tls_offer(c, s->key);
         c->deadline_ms = uv_now(s->loop) + c->limits.idle_ms;
         rpc_timer_update(c);
     }
@@ -166,6 +169,15 @@ uint16_t rpc_server_port(const struct rpc_server *s)
     return s->listening.port;
 }
 
+void rpc_server_set_key(struct rpc_server *s, struct tls_key *key)
+{
+    if (key != NULL)
+        tls_engine_of(key)->key_hold(key);
+    if (s->key != NULL)
+        tls_engine_of(s->key)->key_drop(s->key);
+    s->key = key;
+}
+
 static void on_handle_closed(uv_handle_t *handle)
 {
     struct rpc_server *s = handle->data;
@@ -180,6 +192,7 @@ void rpc_server_close(struct rpc_server *s)
 
     assert(!s->closing);
     s->closing = true;
+    rpc_server_set_key(s, NULL);
     rpc_listening_release(&s->listening);
     for (unsigned i = 0; i < s->listening.count; i++) {
         uv_close((uv_handle_t *)&s->polls[i], on_handle_closed);

@@ -28,13 +28,13 @@ static void on_written(uv_write_t *write, int status)
 }
 
 /* The kernel did not take all: libuv waits for room and writes the rest. */
-static void out_wait(struct rpc_conn *c, size_t written)
+static void out_wait(struct rpc_conn *c, struct bytes *ready, size_t written)
 {
     uv_buf_t buf;
     int rc;
 
-    c->writing = c->out;
-    c->out = (struct bytes)BYTES_INIT;
+    c->writing = *ready;
+    *ready = (struct bytes)BYTES_INIT;
     c->write.data = c;
     buf.base = (char *)c->writing.data + written;
     buf.len = c->writing.len - written;
@@ -45,25 +45,39 @@ static void out_wait(struct rpc_conn *c, size_t written)
     }
 }
 
+/* Write `ready` with one system call. Returns whether the kernel took all of it. */
+static bool out_write(struct rpc_conn *c, struct bytes *ready)
+{
+    uv_buf_t buf = {.base = (char *)ready->data, .len = ready->len};
+    int written = ready->len > 0 ? uv_try_write(c->stream, &buf, 1) : 0;
+
+    if (written < 0 && written != UV_EAGAIN) {
+        rpc_end(c, rpc_error_from_uv(written));
+        return false;
+    }
+    if (written < 0)
+        written = 0;
+    if ((size_t)written < ready->len) {
+        out_wait(c, ready, (size_t)written);
+        return false;
+    }
+    bytes_clear(ready);
+    if (ready->size > OUT_KEEP)
+        bytes_release(ready);
+    return true;
+}
+
 static void out_flush(struct rpc_conn *c)
 {
     if (c->writing.len > 0)
         return;
+    rpc_tls_seal(c);
+    if (c->state == RPC_ENDED || !out_write(c, c->tls.phase == RPC_PLAIN ? &c->out : &c->tls.wire))
+        return;
     if (c->out.len > 0) {
-        uv_buf_t buf = {.base = (char *)c->out.data, .len = c->out.len};
-        int written = uv_try_write(c->stream, &buf, 1);
-
-        if (written < 0 && written != UV_EAGAIN) {
-            rpc_end(c, rpc_error_from_uv(written));
-            return;
-        }
-        if (written < 0)
-            written = 0;
-        if ((size_t)written < c->out.len) {
-            out_wait(c, (size_t)written);
-            return;
-        }
-        bytes_clear(&c->out);
+        if (c->tls.phase == RPC_SECURE)
+            rpc_turn_schedule(c); /* For the next piece. */
+        return;
     }
     if (c->out.size > OUT_KEEP)
         bytes_release(&c->out);
@@ -117,7 +131,7 @@ struct bytes *rpc_out(struct rpc_conn *c)
 
 void rpc_out_queued(struct rpc_conn *c)
 {
-    size_t waiting = c->out.len + c->writing.len;
+    size_t waiting = rpc_conn_waiting(c);
 
     if (waiting > c->limits.out_bytes_max)
         rpc_fault(c, "is not reading: %zu bytes are queued for it", waiting);

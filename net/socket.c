@@ -151,6 +151,25 @@ long socket_peer_pid(int fd)
     return peer_credentials(fd, &credentials) ? (long)credentials.pid : 0;
 }
 
+unsigned socket_peer_gids(int fd, uint32_t **ret)
+{
+    struct ucred credentials;
+    socklen_t size = 0;
+    uint32_t *gids;
+
+    *ret = NULL;
+    if (!peer_credentials(fd, &credentials))
+        return 0;
+    /* The first call only tells the size. The groups are those of connect(), and do not change. */
+    getsockopt(fd, SOL_SOCKET, SO_PEERGROUPS, NULL, &size);
+    gids = xmalloc(sizeof *gids + size);
+    gids[0] = credentials.gid;
+    if (size > 0 && getsockopt(fd, SOL_SOCKET, SO_PEERGROUPS, gids + 1, &size) != 0)
+        size = 0;
+    *ret = gids;
+    return 1 + size / (unsigned)sizeof *gids;
+}
+
 bool socket_is_self_connected(int fd)
 {
     struct sockaddr_storage own = {0}, peer = {0};

@@ -36,6 +36,9 @@ long socket_peer_uid(int fd);
 /* Get the process at the other end of a Unix socket, or the process that listened at that end.
  * Returns 0 for any other socket, or if that process is not visible to this one. */
 long socket_peer_pid(int fd);
+/* Get the groups at the other end of a Unix socket, the primary one first; the caller frees *ret.
+ * Returns how many there are; 0 for any other socket. */
+unsigned socket_peer_gids(int fd, uint32_t **ret);
 bool socket_is_unix(int fd);
 
 /* True if a TCP socket is connected to itself. A socket can connect to itself if it dials a port in

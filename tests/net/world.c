@@ -48,6 +48,8 @@ void world_teardown(struct world *w)
         rpc_reply(w->far.held[i], NULL);
     cr_assert_eq(uv_loop_close(&w->loop), 0, "no handle is left");
     cr_assert_eq(w->far.opened, w->far.closed, "every connection is told its end");
+    tls_key_drop(w->near_key);
+    tls_key_drop(w->far_key);
     log_open(NULL, "test", LOG_INFO_);
     unlink(w->log_path);
     cr_assert_eq(rmdir(w->dir), 0, "no file is left");
@@ -169,12 +171,21 @@ void world_serve(struct world *w, const char *address, const struct rpc_limits *
     w->address = a;
 }
 
+void world_serve_tls(struct world *w, const struct rpc_limits *limits)
+{
+    cr_assert_eq(tls_key_make("near", "test", &w->near_key), 0);
+    cr_assert_eq(tls_key_make("far", "test", &w->far_key), 0);
+    world_serve(w, "127.0.0.1", limits);
+    rpc_server_set_key(w->server, w->far_key);
+}
+
 void world_dial(struct world *w, const struct rpc_limits *limits)
 {
     struct rpc_dial_options options = {
         .handlers = &w->handlers, .data = w, .limits = limits, .connect_timeout_ms = 10000};
     unsigned dialled = w->dialled;
 
+    options.key = w->near_key;
     rpc_dial(&w->loop, &w->address, &options, on_dialled);
     RUN_UNTIL(w, w->dialled > dialled);
 }

@@ -9,6 +9,7 @@
 
 #include "net/msgpack.h"
 #include "net/rpc.h"
+#include "net/tls.h"
 
 #define HELD_MAX 64
 
@@ -35,6 +36,7 @@ struct world {
     struct rpc_handlers handlers;
     struct end near; /* The dialled side. */
     struct end far;  /* The accepted side. */
+    struct tls_key *near_key, *far_key; /* NULL until world_serve_tls(). */
     uint32_t dial_code;
     unsigned dialled;
 };
@@ -52,6 +54,8 @@ void world_step(struct world *w);
  * is kept in far.held, `refuse` is answered with 5013, `close` closes the
  * connection and then answers, `stop` closes the server. */
 void world_serve(struct world *w, const char *address, const struct rpc_limits *limits);
+/* The same on 127.0.0.1 with a key; world_dial() speaks TLS from then on. */
+void world_serve_tls(struct world *w, const struct rpc_limits *limits);
 /* A connection to it, made by rpc_dial(). */
 void world_dial(struct world *w, const struct rpc_limits *limits);
 /* Both, over 127.0.0.1. */
