@@ -20,6 +20,7 @@
 #include "base/value.h"
 #include "cli/exit_status.h"
 #include "net/address.h"
+#include "net/login.h"
 
 /* The surroundings of a run: its streams, terminal and environment. All borrowed. */
 struct cli_io {
@@ -180,6 +181,8 @@ struct cli {
     struct address_list addresses; /* Addresses of the cluster's nodes. */
     unsigned asked;                /* Index in `addresses` of the node asked last. */
     const char *where;             /* All `addresses` as text, for messages. In the arena. */
+    struct login_choice login;     /* The login that connections over TCP use. */
+    const char *no_login;          /* Why none of the user's logins was chosen; or NULL. */
 
     /* The time that ages in tables are relative to; 0: now. Set by replay. */
     uint64_t then_ms;

@@ -8,7 +8,8 @@ const struct option_spec option_specs[OPTION_COUNT] = {
                        "/run/holdfast/api.sock)",
                        WORD_FILE, true},
     [OPTION_CONNECT] = {"connect", "HOST:PORT",
-                        "a node's address instead (port 7400 if left out), or several with commas",
+                        "a node's address instead (port 7400 if left out), several with commas, or "
+                        "login:NAME",
                         WORD_NONE, true},
     [OPTION_JSON] = {"json", NULL, "print one JSON document; errors too, on standard error",
                      WORD_NONE, true},

@@ -1,15 +1,17 @@
 #include "cli/connect.h"
 
+#include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
 #include "base/clock.h"
+#include "base/config_text.h"
 #include "base/error.h"
 #include "base/text.h"
 #include "cli/call.h"
 #include "cli/output.h"
-#include "net/client.h"
+#include "net/login.h"
 
 #define SOCKET_DEFAULT "/run/holdfast/api.sock"
 
@@ -42,16 +44,47 @@ static bool environment_has_hosts(struct cli *cli, const char *path)
            address_list_parse(path, PORT_DEFAULT, &cli->addresses) == 0;
 }
 
+/* Take the addresses of the login `name`, or (NULL) of the user's only one. Returns whether there
+ * is such a login; if not, cli->no_login tells why. */
+static bool take_login(struct cli *cli, const char *name)
+{
+    char *why = NULL;
+    uint32_t code = login_choose(name, &cli->login, &cli->addresses, &why);
+
+    if (code == 0)
+        cli_begin_with_first(cli);
+    else if (name != NULL || code != ERROR_FILE_NOT_FOUND)
+        cli->no_login = text_clean(&cli->arena, why, strlen(why));
+    free(why);
+    return code == 0;
+}
+
+/* A node whose daemon is down is still a node: its commands must not go to a login's cluster. */
+static bool machine_is_node(void)
+{
+    return access(SOCKET_DEFAULT, F_OK) == 0 || errno != ENOENT ||
+           access(CONFIG_DEFAULT, F_OK) == 0;
+}
+
 int connect_take_address(struct cli *cli)
 {
     const char *path = cli->options[OPTION_SOCKET];
     const char *connect = cli->options[OPTION_CONNECT];
+    const char *named = connect != NULL || path != NULL ? connect : cli->io->socket;
 
     if (path != NULL && connect != NULL)
         return cli_usage(cli, "--socket and --connect exclude each other");
-    if (path == NULL && connect == NULL)
-        path = cli->io->socket != NULL && cli->io->socket[0] != '\0' ? cli->io->socket
-                                                                     : SOCKET_DEFAULT;
+    if (named != NULL && login_named_in(named) != NULL)
+        return take_login(cli, login_named_in(named))
+                   ? CLI_DONE
+                   : cli_usage(cli, "%s: %s", named, cli->no_login);
+    if (path == NULL && connect == NULL) {
+        bool is_named = named != NULL && named[0] != '\0';
+
+        if (!is_named && !machine_is_node() && take_login(cli, NULL))
+            return CLI_DONE;
+        path = is_named ? named : SOCKET_DEFAULT;
+    }
     if (connect != NULL) {
         if (address_list_parse(connect, PORT_DEFAULT, &cli->addresses) != 0)
             return cli_usage(cli,
@@ -91,7 +124,8 @@ static uint32_t connect_to_one(struct cli *cli, unsigned timeout_ms, struct aren
 {
     uint64_t begun_ms = clock_boot_ms();
     char *why = NULL;
-    uint32_t code = client_open(&cli->addresses.items[cli->asked], timeout_ms, &cli->client, &why);
+    uint32_t code = login_connect_with(&cli->login, &cli->addresses.items[cli->asked], timeout_ms,
+                                       &cli->client, &why);
 
     *ret_late = clock_boot_ms() - begun_ms >= timeout_ms;
     if (code == 0) {

@@ -7,7 +7,8 @@
 #include "cli/cli.h"
 
 /* Take the addresses from --connect, --socket or $HOLDFAST_SOCKET. If none of them is given, use
- * the socket of this machine's node. Returns an exit status. */
+ * the socket of this machine's node; on a machine that is no node, the user's only login. Returns
+ * an exit status. */
 int connect_take_address(struct cli *cli);
 /* Connect to the first node that can be reached, beginning with the one asked last. Skips the nodes
  * whose bits are set in `besides`. If several nodes are known, each gets only a short time in a

@@ -48,8 +48,10 @@ static const char *advice_if_unreached(const struct cli *cli, uint32_t code)
 {
     if (code != RPC_S_SERVER_UNAVAILABLE && code != RPC_S_CALL_FAILED)
         return NULL;
-    if (!asks_default_socket(cli))
+    if (!asks_default_socket(cli) || cli->login.folder[0] != '\0')
         return error_advice(RPC_S_SERVER_UNAVAILABLE);
+    if (cli->no_login != NULL)
+        return cli->no_login;
     if (access(CONFIG_DEFAULT, F_OK) != 0)
         return "this machine is not a node yet: `holdfast cluster create` on the first one, then "
                "`holdfast node join HOST` on each other; --connect HOST asks a node elsewhere";

@@ -17,10 +17,11 @@
 enum { PORT_DEFAULT = 7400, WHERE_BYTES_MAX = 4000 };
 
 /* Get the addresses of nodes that `name` lists; if it is NULL, the address of
- * this machine's node. */
-static uint32_t address_find(LPCWSTR name, struct address_list *ret)
+ * this machine's node. If it names a login, write *ret_login too. */
+static uint32_t address_find(LPCWSTR name, struct address_list *ret, struct login_choice *ret_login)
 {
     const char *where = NULL;
+    char *why = NULL;
     struct arena a = {0};
     uint32_t code = ERROR_SUCCESS;
 
@@ -34,7 +35,10 @@ static uint32_t address_find(LPCWSTR name, struct address_list *ret)
     if (code == ERROR_SUCCESS && where[0] == '/')
         where = arena_printf(&a, "unix:%s", where);
     if (code == ERROR_SUCCESS)
-        code = address_list_parse(where, PORT_DEFAULT, ret);
+        code = login_named_in(where) != NULL
+                   ? login_choose(login_named_in(where), ret_login, ret, &why)
+                   : address_list_parse(where, PORT_DEFAULT, ret);
+    free(why);
     arena_release(&a);
     return code;
 }
@@ -42,13 +46,14 @@ static uint32_t address_find(LPCWSTR name, struct address_list *ret)
 static uint32_t cluster_open(LPCWSTR name, DWORD desired, DWORD *ret_granted, void **ret)
 {
     struct address_list given;
+    struct login_choice login = {""};
     struct session *session = NULL;
 
     uint32_t code = access_check(desired);
     if (code == ERROR_SUCCESS)
-        code = address_find(name, &given);
+        code = address_find(name, &given, &login);
     if (code == ERROR_SUCCESS)
-        code = session_open(&given, &session);
+        code = session_open_with(&login, &given, &session);
     if (code == ERROR_SUCCESS)
         code = access_grant(session, desired, ret_granted);
     if (code != ERROR_SUCCESS) {
@@ -128,13 +133,14 @@ DWORD WINAPI GetClusterInformation(HCLUSTER hCluster, LPWSTR lpszClusterName,
 DWORD WINAPI GetNodeClusterState(LPCWSTR lpszNodeName, LPDWORD pdwClusterState)
 {
     struct address_list nodes = {0};
+    struct login_choice login = {""};
     struct session *session = NULL;
 
     if (pdwClusterState == NULL)
         return ERROR_INVALID_PARAMETER;
-    uint32_t code = address_find(lpszNodeName, &nodes);
+    uint32_t code = address_find(lpszNodeName, &nodes, &login);
     if (code == ERROR_SUCCESS)
-        code = session_open(&nodes, &session);
+        code = session_open_with(&login, &nodes, &session);
     session_release(session);
     if (code == ERROR_SUCCESS || code == ERROR_ACCESS_DENIED) {
         *pdwClusterState = ClusterStateRunning; /* A node that denies access is running. */

@@ -62,7 +62,8 @@ uint32_t connection_open(struct connection *c, unsigned timeout_ms)
 
     assert(c->client == NULL);
     c->refused = false;
-    uint32_t code = client_open(&c->address, connect_ms, &c->client, NULL);
+    struct login_choice login = route_login(c->route);
+    uint32_t code = login_connect_with(&login, &c->address, connect_ms, &c->client, NULL);
     if (code != ERROR_SUCCESS) {
         c->client = NULL;
         return code;
@@ -72,7 +73,9 @@ uint32_t connection_open(struct connection *c, unsigned timeout_ms)
     c->refused = code == ERROR_ACCESS_DENIED;
     if (code == ERROR_SUCCESS && !route_learn(c->route, &c->address, status))
         code = RPC_S_SERVER_UNAVAILABLE;
-    if (code != ERROR_SUCCESS)
+    if (code == ERROR_SUCCESS)
+        route_set_login(c->route, &login);
+    else
         connection_close(c);
     bytes_release(&params);
     arena_release(&a);

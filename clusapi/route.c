@@ -22,6 +22,7 @@ struct place {
 struct route {
     pthread_mutex_t mutex;
     char cluster[NAME_BYTES]; /* "" until known. */
+    struct login_choice login;
     bool works[KINDS];        /* An address of that kind has answered. */
     unsigned given;           /* Number of places that the caller gave: the
                                * first ones, which stay. */
@@ -177,6 +178,22 @@ void route_next(struct route *r, struct address *address, bool *ret_wrapped)
         next = most_promising_place(r, at);
     }
     *address = r->places[next].address;
+    pthread_mutex_unlock(&r->mutex);
+}
+
+struct login_choice route_login(struct route *r)
+{
+    pthread_mutex_lock(&r->mutex);
+    struct login_choice login = r->login;
+    pthread_mutex_unlock(&r->mutex);
+    return login;
+}
+
+void route_set_login(struct route *r, const struct login_choice *login)
+{
+    pthread_mutex_lock(&r->mutex);
+    if (r->login.folder[0] == '\0')
+        r->login = *login;
     pthread_mutex_unlock(&r->mutex);
 }
 

@@ -14,6 +14,7 @@
 
 #include "base/value.h"
 #include "net/address.h"
+#include "net/login.h"
 
 struct route;
 
@@ -28,6 +29,9 @@ bool route_learn(struct route *r, const struct address *address, const struct va
 bool route_has_answered(struct route *r, const struct address *address);
 /* Replace `address`, which has failed, by the one to try next. *ret_wrapped: all have failed. */
 void route_next(struct route *r, struct address *address, bool *ret_wrapped);
+/* Get the login with which TCP addresses are called. The first one that is set stays. */
+struct login_choice route_login(struct route *r);
+void route_set_login(struct route *r, const struct login_choice *login);
 /* Get the cluster's name, copied into `a`; "" if unknown. */
 const char *route_cluster_name(struct route *r, struct arena *a);
 

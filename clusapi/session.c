@@ -78,11 +78,18 @@ static uint32_t connect_to_any(struct connection *first, const struct address_li
 
 uint32_t session_open(const struct address_list *given, struct session **ret)
 {
+    return session_open_with(&(struct login_choice){""}, given, ret);
+}
+
+uint32_t session_open_with(const struct login_choice *login, const struct address_list *given,
+                           struct session **ret)
+{
     struct session *s = xcalloc(1, sizeof *s);
     struct connection *first = xcalloc(1, sizeof *first);
 
     atomic_init(&s->references, 1);
     s->route = route_new(given);
+    route_set_login(s->route, login);
     s->call_ms = call_ms_wanted();
     pthread_mutex_init(&s->mutex, NULL);
     pthread_cond_init(&s->returned, NULL);

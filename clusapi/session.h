@@ -11,6 +11,7 @@
 #include "base/value.h"
 #include "clusapi/call_encode.h"
 #include "net/address.h"
+#include "net/login.h"
 
 /* Default time for trying a call. HOLDFAST_TIMEOUT_MS in the environment changes it for sessions
  * opened afterwards. */
@@ -22,6 +23,9 @@ struct session;
  * Waits for a node that is starting. Returns RPC_S_SERVER_UNAVAILABLE if no node answers,
  * and ERROR_ACCESS_DENIED if the socket may not be opened or the caller may not read. */
 uint32_t session_open(const struct address_list *given, struct session **ret);
+/* Connect as session_open() does, but with `login` and no other. */
+uint32_t session_open_with(const struct login_choice *login, const struct address_list *given,
+                           struct session **ret);
 struct session *session_retain(struct session *s); /* Returns `s`. */
 void session_release(struct session *s);           /* The last call closes it. NULL is fine. */
 

@@ -28,6 +28,7 @@
  *   rpc.h       servers and connections on a libuv loop
  *   client.h    the blocking client, without libuv
  *   tls.h       keys, and what a connection proves; voucher.h: keys that a reader does not know yet
+ *   login.h     a user's keys, and which one a cluster is called with
  *   once.h      how a client repeats a change
  *   facing.h, reachable.h   at which addresses other machines reach this one
  *
