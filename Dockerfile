@@ -29,8 +29,8 @@ COPY --from=build /etc/apt/sources.list.d /etc/apt/sources.list.d
 COPY --from=build /libraft-version /usr/share/holdfast/libraft-version
 RUN apt-get update \
     && DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends \
-       libuv1 libmsgpackc2 libinih1 libjansson4 zlib1g tini $(cat /usr/share/holdfast/libraft-version) \
-       python3 \
+       libuv1 libmsgpackc2 libinih1 libjansson4 libgnutls30 zlib1g tini \
+       $(cat /usr/share/holdfast/libraft-version) python3 \
     && rm -rf /var/lib/apt/lists/* /var/cache/apt/* /var/log/apt /var/log/dpkg.log
 COPY --from=build /out /
 # As base/version.h has it.
