@@ -68,7 +68,7 @@ LIBS_NODE    := -lraft -linih -lz
 DRIVER_NAMES := $(patsubst resources/types/%/driver.c,%,$(wildcard resources/types/*/driver.c))
 DRIVERS      := $(addprefix $(BUILD)/drivers/,$(DRIVER_NAMES))
 DRIVER_KIT   := $(call objects,$(wildcard resources/driver/*.c resources/run/hold*.c) $(TYPES_DATA) \
-    $(addprefix resources/run/,cgroup.c cgroup_limits.c exec_user.c netlink.c realtime.c self.c tree.c) net/msgpack.c net/msgpack_scan.c)
+    $(addprefix resources/run/,cgroup.c cgroup_limits.c credentials.c exec_user.c netlink.c realtime.c secrets.c self.c tree.c) net/msgpack.c net/msgpack_scan.c)
 driver_own   = $(call objects,$(filter-out %/type.c,$(wildcard resources/types/$(1)/*.c)))
 driver_flags = $(if $(wildcard resources/types/$(1)/libs),$(shell pkg-config $(2) $(file <resources/types/$(1)/libs)))
 
@@ -158,7 +158,7 @@ $(BUILD)/tests/log-lives: $(call tests_of,log_lives) $(CONSENSUS) $(NET) $(BASE)
 	@$(if $(V),,echo "  LINK  $@")
 	$(Q)$(CC) $(LDFLAGS) -o $@ $^ $(LIBS_NODE) $(LIBS_NET) $(LIBS_TLS) $(LIBS_BASE)
 $(BUILD)/tests/unit-resources: $(call tests_of,resources) $(RESOURCES) $(NET) $(BASE) \
-        $(call objects,resources/driver/driver.c resources/driver/program.c) | $(BUILD)/holdfast-monitor $(DRIVERS)
+        $(call objects,resources/driver/driver.c resources/driver/program.c resources/driver/secrets.c) | $(BUILD)/holdfast-monitor $(DRIVERS)
 	@$(if $(V),,echo "  LINK  $@")
 	$(Q)$(CC) $(LDFLAGS) -o $@ $^ -lcriterion $(LIBS_NET) $(LIBS_TLS) $(LIBS_BASE)
 $(BUILD)/tests/unit-node: $(call tests_of,node) $(NODE) $(CONSENSUS) $(RESOURCES) $(GROUPMGR) $(NET) $(BASE)

@@ -18,6 +18,7 @@
 #include "base/log.h"
 #include "base/memory.h"
 #include "resources/monitor/host.h"
+#include "resources/run/credentials.h"
 #include "resources/run/leftover.h"
 #include "resources/run/realtime.h"
 #include "resources/run/self.h"
@@ -241,6 +242,7 @@ static int serve(const struct options *o, int lock_fd, int ready_fd)
     if (config.after_crash)
         end_leftovers(o->dir);
     driven_end_leftovers(o->dir, lock_fd);
+    credentials_remove_all(o->dir);
     uv_loop_init(&loop);
     if (host_open(&loop, &config, &host, message, sizeof message) != 0) {
         log_error("monitor", "%s", message);

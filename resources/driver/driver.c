@@ -7,12 +7,15 @@
 #include <signal.h>
 #include <stdarg.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <sys/socket.h>
 #include <time.h>
 
 #include "base/clock.h"
 #include "base/error.h"
+#include "base/memory.h"
 #include "net/msgpack.h"
+#include "resources/driver/secrets.h"
 #include "resources/run/guardian.h"
 
 enum { WATCHED_MAX = 4, UNDO_GROWTH = 4, UNDO_ENOUGH_MS = 60000 };
@@ -26,6 +29,20 @@ static uint64_t wake_ms; /* 0: none. */
 static bool serving;     /* False in clean_up(), where no monitor listens. */
 
 /* ------------------------------------------------------------ to the monitor */
+
+/* Like vsnprintf(). The secrets are struck out before the text is cut: a part of one would not be
+ * found afterwards. */
+__attribute__((format(printf, 3, 0))) static void format_struck(char *text, size_t size,
+                                                                const char *format, va_list list)
+{
+    char *whole;
+
+    if (vasprintf(&whole, format, list) < 0)
+        abort(); /* No memory is left. */
+    driver_secrets_strike(whole);
+    snprintf(text, size, "%s", whole);
+    free(whole);
+}
 
 static void tell(enum driver_news news, uint32_t value, uint32_t code, const char *text)
 {
@@ -41,7 +58,7 @@ enum driver_outcome driver_say(enum driver_outcome outcome, uint32_t code, const
     va_list arguments;
 
     va_start(arguments, format);
-    vsnprintf(answer.text, sizeof answer.text, format, arguments);
+    format_struck(answer.text, sizeof answer.text, format, arguments);
     va_end(arguments);
     answer.code = code;
     return outcome;
@@ -53,7 +70,7 @@ void driver_say_more(const char *format, ...)
     va_list arguments;
 
     va_start(arguments, format);
-    vsnprintf(answer.text + len, sizeof answer.text - len, format, arguments);
+    format_struck(answer.text + len, sizeof answer.text - len, format, arguments);
     va_end(arguments);
 }
 
@@ -63,7 +80,7 @@ void driver_progress(uint32_t wait_ms, const char *format, ...)
     va_list arguments;
 
     va_start(arguments, format);
-    vsnprintf(text, sizeof text, format, arguments);
+    format_struck(text, sizeof text, format, arguments);
     va_end(arguments);
     tell(DRIVER_PROGRESS, wait_ms, 0, text);
 }
@@ -75,7 +92,11 @@ void driver_tell_pid(pid_t pid)
 
 void driver_tell_embedded(bool failed, const char *text)
 {
-    tell(DRIVER_EMBEDDED, failed, 0, text);
+    char *struck = xstrdup(text);
+
+    driver_secrets_strike(struck);
+    tell(DRIVER_EMBEDDED, failed, 0, struck);
+    free(struck);
 }
 
 void driver_tell_locked(bool locked)
@@ -91,7 +112,7 @@ void driver_log(const char *format, ...)
     va_list arguments;
 
     va_start(arguments, format);
-    vsnprintf(text, sizeof text, format, arguments);
+    format_struck(text, sizeof text, format, arguments);
     va_end(arguments);
     clock_gettime(CLOCK_REALTIME, &now);
     strftime(when, sizeof when, "%FT%T", gmtime_r(&now.tv_sec, &parts));
@@ -236,7 +257,7 @@ static bool read_order(struct driver *d, uint64_t offset)
     d->token = value_number(order, "token");
     d->budget_ms = (uint32_t)value_number(order, "budget_ms");
     d->type = d->type_name != NULL ? type_find(d->type_name) : NULL;
-    return d->type != NULL;
+    return d->type != NULL && d->dir != NULL;
 }
 
 /* ------------------------------------------------------------------- serving */
@@ -342,6 +363,7 @@ int driver_main(int argc, char **argv, const struct driver_ops *ops)
         fprintf(stderr, "%s: there is no order from holdfast-monitor\n", argv[0]);
         return 2;
     }
+    driver_secrets_recall(&d);
     if (serves)
         return serve(&d, ops);
     /* A guardian that is older than this program has left the kinds that it does not know. */

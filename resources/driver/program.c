@@ -4,6 +4,7 @@
 #include <fcntl.h>
 #include <poll.h>
 #include <signal.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <sys/pidfd.h>
 #include <sys/prctl.h>
@@ -13,6 +14,7 @@
 
 #include "base/clock.h"
 #include "resources/driver/driver.h"
+#include "resources/driver/secrets.h"
 #include "resources/run/exec.h"
 
 enum { PROGRESS_MS = 60000, BUDGET_LOOK_MS = 50 };
@@ -81,9 +83,12 @@ static off_t log_size(void)
     return fstat(STDERR_FILENO, &s) == 0 && S_ISREG(s.st_mode) ? s.st_size : 0;
 }
 
-/* Read the end of what was added to the log since it had the size `from`. */
+/* Read the end of what was added to the log since it had the size `from`. More is read than kept,
+ * so that a secret at the cut is struck out, too. */
 static void read_tail(off_t from, char tail[PROGRAM_TAIL_BYTES])
 {
+    char text[4 * PROGRAM_TAIL_BYTES] = "";
+    size_t len;
     off_t to = log_size();
     int fd = to != from ? open("/proc/self/fd/2", O_RDONLY | O_CLOEXEC) : -1;
 
@@ -91,11 +96,17 @@ static void read_tail(off_t from, char tail[PROGRAM_TAIL_BYTES])
         return;
     if (to < from) /* The log was rotated. */
         from = 0;
-    if (to - from >= PROGRAM_TAIL_BYTES)
-        from = to - (PROGRAM_TAIL_BYTES - 1);
-    if (pread(fd, tail, (size_t)(to - from), from) < 0)
-        tail[0] = '\0';
+    if (to - from >= (off_t)sizeof text)
+        from = to - (off_t)(sizeof text - 1);
+    ssize_t n = pread(fd, text, (size_t)(to - from), from);
     close(fd);
+    for (ssize_t i = 0; i < n; i++)
+        if (text[i] == '\0')
+            text[i] = ' ';
+    driver_secrets_strike(text);
+    len = strlen(text);
+    snprintf(tail, PROGRAM_TAIL_BYTES, "%.*s", PROGRAM_TAIL_BYTES - 1,
+             text + (len < PROGRAM_TAIL_BYTES ? 0 : len - (PROGRAM_TAIL_BYTES - 1)));
 }
 
 void program_run(const struct program *p, struct program_result *ret)

@@ -15,6 +15,7 @@
 #include <unistd.h>
 
 #include "resources/run/cgroup.h"
+#include "resources/run/credentials.h"
 #include "resources/run/environment_file.h"
 #include "resources/run/guardian_link.h"
 #include "resources/run/probe.h"
@@ -22,19 +23,25 @@
 #include "resources/run/rlimits.h"
 #include "resources/run/self.h"
 
+static _Noreturn void child_report(const struct exec_order *o, const struct guardian_message *m)
+{
+    char text[512];
+
+    if (o->report >= 0 && write(o->report, m, sizeof *m) > 0)
+        _exit(127);
+    /* READY, STOP and CHECK have no pipe to report to: write to their output. */
+    guardian_describe_stage(o->plan, m, text, sizeof text);
+    dprintf(2, "holdfast: %s\n", text);
+    _exit(127);
+}
+
 static _Noreturn void child_fail(const struct exec_order *o, enum guardian_stage stage,
                                  unsigned item)
 {
     const struct guardian_message m = {
         .news = GUARDIAN_NOT_STARTED, .value = (int32_t)stage, .detail = errno, .item = item};
-    char text[512];
 
-    if (o->report >= 0 && write(o->report, &m, sizeof m) > 0)
-        _exit(127);
-    /* READY, STOP and CHECK have no pipe to report to: write to their output. */
-    guardian_describe_stage(o->plan, &m, text, sizeof text);
-    dprintf(2, "holdfast: %s\n", text);
-    _exit(127);
+    child_report(o, &m);
 }
 
 /* exec() removes signal handlers, but ignored signals stay ignored. The service must
@@ -133,6 +140,31 @@ static void child_load_files(const struct exec_order *o)
     }
 }
 
+/* Only the main process reads the secrets, so all commands of a life find the same ones. A file
+ * that hangs holds up this process alone. */
+static void child_provide_secrets(const struct exec_order *o)
+{
+    const struct guardian_plan *plan = o->plan;
+    struct guardian_message m = {.news = GUARDIAN_NOT_STARTED, .value = STAGE_SECRETS};
+    struct credentials_reader reader = {.user = plan->user};
+    struct secrets s = {0};
+    gid_t group;
+
+    if (plan->secrets == NULL)
+        return;
+    setenv("CREDENTIALS_DIRECTORY", credentials_directory(plan->secrets_folder, &s.arena), 1);
+    if (o->command != GUARDIAN_MAIN)
+        return;
+    if (plan->group != NULL && exec_find_group(plan->group, &group))
+        reader.gid = &group;
+    if (secrets_read_credentials(&s, plan->secrets) &&
+        credentials_write(plan->secrets_folder, &s, &reader))
+        return;
+    m.detail = errno;
+    snprintf(m.text, sizeof m.text, "%s", s.why);
+    child_report(o, &m);
+}
+
 static void child_tell_notify(const struct exec_order *o)
 {
     char usec[32];
@@ -186,6 +218,7 @@ _Noreturn void exec_command(const struct exec_order *o)
     child_set_environment(plan->environment);
     child_tell_main(o->main);
     child_load_files(o);
+    child_provide_secrets(o);
     child_tell_notify(o);
     child_limit(o);
     child_become(o);

@@ -2,6 +2,7 @@
 
 #include <assert.h>
 #include <signal.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -11,6 +12,7 @@
 #include "base/error.h"
 #include "base/memory.h"
 #include "base/secret.h"
+#include "resources/run/secrets.h"
 
 enum {
     DRAIN_MS = 1000, /* For the agent's last output to arrive after its end. */
@@ -24,6 +26,10 @@ struct fence_agent {
     uv_pipe_t pipes[STREAMS]; /* The agent's standard input, output and error. */
     uv_write_t write;
     uv_shutdown_t shutdown;
+    uv_work_t work;         /* Reads the files of secrets. Counted in `open_handles`. */
+    struct fence_call call; /* A copy, in the arena of `files`, if there are such files. */
+    struct secrets files;   /* The thread's alone while `work` runs. */
+    bool spawned;           /* `process` is initialized. */
     struct bytes input;
     char *secrets[FENCE_PARAMETERS_MAX];
     unsigned secret_count;
@@ -63,6 +69,7 @@ static void agent_free(struct fence_agent *f)
         explicit_bzero(f->input.data, f->input.len);
     bytes_release(&f->input);
     bytes_release(&f->whole);
+    secrets_release(&f->files);
     for (unsigned i = 0; i < f->secret_count; i++)
         wipe_text(f->secrets[i]);
     explicit_bzero(f->output, sizeof f->output);
@@ -113,9 +120,8 @@ static void last_words(struct fence_agent *f, char text[FENCE_TEXT_MAX])
     text[len] = '\0';
 }
 
-static void on_closed(uv_handle_t *handle)
+static void let_go(struct fence_agent *f)
 {
-    struct fence_agent *f = handle->data;
     char text[FENCE_TEXT_MAX];
 
     assert(f->open_handles > 0);
@@ -131,6 +137,11 @@ static void on_closed(uv_handle_t *handle)
     agent_free(f);
 }
 
+static void on_closed(uv_handle_t *handle)
+{
+    let_go(handle->data);
+}
+
 static void end(struct fence_agent *f)
 {
     if (f->ending)
@@ -139,7 +150,8 @@ static void end(struct fence_agent *f)
     for (unsigned i = 0; i < STREAMS; i++)
         uv_close((uv_handle_t *)&f->pipes[i], on_closed);
     uv_close((uv_handle_t *)&f->timer, on_closed);
-    uv_close((uv_handle_t *)&f->process, on_closed);
+    if (f->spawned)
+        uv_close((uv_handle_t *)&f->process, on_closed);
 }
 
 /* End the call once the agent has ended and all its output is read. */
@@ -165,9 +177,17 @@ static void kill_all(const struct fence_agent *f)
 static void on_timeout(uv_timer_t *timer)
 {
     struct fence_agent *f = timer->data;
+    fence_agent_done done = f->done;
 
     f->killed = true;
-    kill_all(f);
+    if (f->spawned) {
+        kill_all(f);
+        return;
+    }
+    /* The thread may hang for ever, so the caller is told without it. */
+    f->done = NULL;
+    end(f);
+    done(FENCE_TIMEOUT, "the file of a secret was not read in time", f->data);
 }
 
 static void on_exit_(uv_process_t *process, int64_t status, int signal_number)
@@ -250,6 +270,11 @@ static bool parameter_is_valid(const struct fence_parameter *p)
            strpbrk(p->value, "\r\n") == NULL;
 }
 
+static bool names_file(const struct fence_parameter *p)
+{
+    return !secret_may_show(p->name) && secret_path(p->value) != NULL;
+}
+
 static uint32_t input_write(struct fence_agent *f, const struct fence_call *call)
 {
     for (unsigned i = 0; i < call->parameter_count; i++) {
@@ -290,6 +315,8 @@ static int spawn(struct fence_agent *f, uv_loop_t *loop, char *path)
         stdio[i].flags = UV_CREATE_PIPE | (i == 0 ? UV_READABLE_PIPE : UV_WRITABLE_PIPE);
         stdio[i].data.stream = (uv_stream_t *)&f->pipes[i];
     }
+    f->spawned = true;
+    f->open_handles++;
     return uv_spawn(loop, &f->process, &options);
 }
 
@@ -303,10 +330,11 @@ static void handles_init(struct fence_agent *f, uv_loop_t *loop)
     f->timer.data = f;
     f->process.data = f;
     f->write.data = f;
-    f->open_handles = STREAMS + 2;
+    f->work.data = f;
+    f->open_handles = STREAMS + 1;
 }
 
-static void begin(struct fence_agent *f, unsigned timeout_ms)
+static void begin(struct fence_agent *f)
 {
     uv_buf_t buf = uv_buf_init((char *)f->input.data, (unsigned)f->input.len);
 
@@ -314,7 +342,6 @@ static void begin(struct fence_agent *f, unsigned timeout_ms)
     uv_read_start((uv_stream_t *)&f->pipes[1], on_alloc, on_read);
     uv_read_start((uv_stream_t *)&f->pipes[2], on_alloc, on_read);
     uv_write(&f->write, (uv_stream_t *)&f->pipes[0], &buf, 1, on_written);
-    uv_timer_start(&f->timer, on_timeout, timeout_ms, 0);
 }
 
 static char *path_of(const char *agent)
@@ -332,12 +359,90 @@ bool fence_agent_exists(const char *agent)
     return exists;
 }
 
+/* ------------------------------------------------------------ secrets in files */
+
+static void on_files_read(uv_work_t *work)
+{
+    struct fence_agent *f = work->data;
+    struct fence_parameter *all = (struct fence_parameter *)(uintptr_t)f->call.parameters;
+
+    for (struct fence_parameter *p = all; p < all + f->call.parameter_count; p++) {
+        if (!names_file(p))
+            continue;
+        if (!secrets_read(&f->files, p->name, p->value))
+            return;
+        p->value = secrets_text(&f->files, p->name, &f->files.arena);
+    }
+}
+
+/* Returns why the agent cannot be started, or NULL. */
+static const char *start_with_files(struct fence_agent *f)
+{
+    char *path;
+    int rc;
+
+    if (f->files.why[0] != '\0')
+        return f->files.why;
+    if (input_write(f, &f->call) != 0)
+        return "a parameter cannot be given to an agent; the file of a secret must have one line";
+    path = path_of(f->call.agent);
+    rc = spawn(f, f->timer.loop, path);
+    free(path);
+    if (rc != 0)
+        return uv_strerror(rc);
+    begin(f);
+    return NULL;
+}
+
+static void on_files_done(uv_work_t *work, int status)
+{
+    struct fence_agent *f = work->data;
+    const char *why = f->ending ? NULL : start_with_files(f);
+
+    (void)status;
+    if (why != NULL) {
+        f->output_len = (size_t)snprintf(f->output, sizeof f->output, "%s", why);
+        f->status = 1;
+        f->exited = true;
+        end(f);
+    }
+    let_go(f);
+}
+
+static void read_files(struct fence_agent *f, const struct fence_call *call)
+{
+    struct arena *a = &f->files.arena;
+    struct fence_parameter *all = arena_alloc(a, call->parameter_count * sizeof *all);
+
+    for (unsigned i = 0; i < call->parameter_count; i++)
+        all[i] = (struct fence_parameter){arena_printf(a, "%s", call->parameters[i].name),
+                                          arena_printf(a, "%s", call->parameters[i].value)};
+    f->call = *call;
+    f->call.agent = arena_printf(a, "%s", call->agent);
+    f->call.action = arena_printf(a, "%s", call->action);
+    f->call.node = call->node != NULL ? arena_printf(a, "%s", call->node) : NULL;
+    f->call.parameters = all;
+    f->open_handles++;
+    if (uv_queue_work(f->timer.loop, &f->work, on_files_read, on_files_done) != 0)
+        abort(); /* uv_queue_work() fails only without a function to call. */
+}
+
+static bool has_files(const struct fence_call *call)
+{
+    for (unsigned i = 0; i < call->parameter_count; i++)
+        if (names_file(&call->parameters[i]))
+            return true;
+    return false;
+}
+
+/* -------------------------------------------------------------------- the call */
+
 uint32_t fence_agent_start(uv_loop_t *loop, const struct fence_call *call, fence_agent_done done,
                            void *data, struct fence_agent **ret)
 {
     char *path = path_of(call->agent);
     struct fence_agent *f = xcalloc(1, sizeof *f);
-    uint32_t code = input_write(f, call);
+    uint32_t code = has_files(call) ? 0 : input_write(f, call);
     int rc;
 
     assert(done != NULL && call->timeout_ms > 0);
@@ -354,14 +459,18 @@ uint32_t fence_agent_start(uv_loop_t *loop, const struct fence_call *call, fence
     f->data = data;
     f->is_whole = call->whole;
     handles_init(f, loop);
-    rc = spawn(f, loop, path);
+    rc = has_files(call) ? 0 : spawn(f, loop, path);
     free(path);
     if (rc != 0) {
         end(f); /* `done` is not set yet: only the returned code tells the caller. */
         return error_from_errno(-rc);
     }
     f->done = done;
-    begin(f, call->timeout_ms);
+    uv_timer_start(&f->timer, on_timeout, call->timeout_ms, 0);
+    if (f->spawned)
+        begin(f);
+    else
+        read_files(f, call);
     *ret = f;
     return 0;
 }
@@ -370,7 +479,7 @@ void fence_agent_cancel(struct fence_agent *f)
 {
     assert(f->done != NULL);
     f->done = NULL;
-    if (f->exited)
+    if (f->exited || !f->spawned)
         end(f);
     else
         kill_all(f); /* The agent's end is still waited for, so that it is reaped. */

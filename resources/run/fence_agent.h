@@ -13,7 +13,8 @@
  * dies, the kernel kills the agent (setpriv --pdeathsig): an agent must not go on switching power
  * when no one waits for it. Of its output only the last line is kept, at most FENCE_TEXT_MAX bytes
  * of it. The values of all parameters that may not be shown (base/secret.h) are struck out of that
- * line. SIGPIPE must be ignored. Loop thread only.
+ * line. If such a value is "file:/path", a thread of the pool reads that file first, within the
+ * call's time. SIGPIPE must be ignored. Loop thread only.
  *
  * The commands of a service, such as its CheckCommand, share no code with this (guardian.h). They
  * run under the service's guardian, which forks without libuv, and their output goes to the

@@ -98,6 +98,11 @@ struct guardian_plan {
     /* Read for each command, after `environment`. One with "-" before its path may be missing; for
      * STOP any may. NULL after the last; NULL: none. */
     const char *const *environment_files;
+    /* The folder of credentials.h, which the guardian removes at the end; NULL: none. */
+    const char *secrets_folder;
+    /* The items of the property Secrets, NULL after the last. MAIN reads them and fills the folder
+     * before its command begins. NULL: none, or the driver does that. */
+    const char *const *secrets;
     const struct rlimit_setting *rlimits;
     unsigned rlimit_count;
     uint32_t limits[LIMIT_COUNT]; /* 0: none. If one cannot be set, the service does not start. */

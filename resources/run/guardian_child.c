@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "base/clock.h"
+#include "resources/run/credentials.h"
 #include "resources/run/holds.h"
 #include "resources/run/lease_end.h"
 #include "resources/run/pid_namespace.h"
@@ -314,6 +315,8 @@ _Noreturn void guardian_live(const struct guardian_plan *plan, const struct guar
         warden_undo_driven(&w);
     else
         undo(&w);
+    if (plan->driver == NULL || holds_are_empty(plan->driver->holds_fd))
+        credentials_remove(plan->secrets_folder);
     warden_remove_cgroups(&w);
     warden_tell(&w, GUARDIAN_GONE, 0, 0);
     _exit(0);

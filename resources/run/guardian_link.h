@@ -54,6 +54,7 @@ enum guardian_stage {
     STAGE_ENVIRONMENT, /* item: position of the file */
     STAGE_RLIMIT,      /* item: position of the limit */
     STAGE_CGROUP,      /* item: enum cgroup_limit */
+    STAGE_SECRETS,     /* text */
 };
 
 enum { GUARDIAN_TEXT_BYTES = 304 };

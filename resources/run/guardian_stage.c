@@ -51,6 +51,8 @@ void guardian_describe_stage(const struct guardian_plan *plan, const struct guar
     else if (stage == STAGE_RLIMIT)
         snprintf(text, size, "the limit %.100s cannot be set: %s%s", plan->rlimits[m->item].text,
                  why, m->detail == EPERM ? "; raise the hard limit of holdfastd" : "");
+    else if (stage == STAGE_SECRETS)
+        snprintf(text, size, "%s", m->text);
     else if (stage == STAGE_CGROUP)
         describe_cgroup(m, text, size);
     else

@@ -4,6 +4,7 @@
 #define HOLDFAST_RESOURCES_WARDEN_H
 
 #include "resources/run/guardian_link.h"
+#include "resources/run/secrets.h"
 
 /* How long killed processes may take to die before the guardian looks for them again. */
 enum { KILL_ROUND_MS = 20, KILL_ROUND_MS_MAX = 500 };
@@ -44,6 +45,7 @@ struct warden {
     struct cgroup_limits limits;
     struct warden_notify notify;
     struct warden_output output;
+    struct secrets secrets; /* Struck out of the service's STATUS. */
     uint32_t tasks_max;
     bool remains;    /* A one-shot command has succeeded, and is not undone yet. */
     bool stopping;   /* When the main process ends, the others may go on for a while. */

@@ -58,7 +58,7 @@ static bool is_believed(const struct warden *w, const struct ucred *sender)
     return pid == getpid();
 }
 
-static void hear_line(struct warden *w, const char *line, uint64_t now_ms)
+static void hear_line(struct warden *w, char *line, uint64_t now_ms)
 {
     static const char extend[] = "EXTEND_TIMEOUT_USEC=";
     struct warden_notify *n = &w->notify;
@@ -72,6 +72,7 @@ static void hear_line(struct warden *w, const char *line, uint64_t now_ms)
         n->ready = true;
         n->stall_ms = fed_ms;
     } else if (strncmp(line, "STATUS=", 7) == 0) {
+        secrets_strike(&w->secrets, line + 7);
         snprintf(n->status, sizeof n->status, "%.*s", (int)sizeof n->status - 1, line + 7);
     } else if (strncmp(line, extend, sizeof extend - 1) == 0) {
         uint64_t ms = strtoull(line + sizeof extend - 1, NULL, 10) / 1000;

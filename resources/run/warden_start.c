@@ -8,6 +8,7 @@
 
 #include "base/clock.h"
 #include "resources/run/cgroup.h"
+#include "resources/run/credentials.h"
 #include "resources/run/exec.h"
 #include "resources/run/log_name.h"
 #include "resources/run/log_owner.h"
@@ -133,6 +134,8 @@ void warden_main_told(struct warden *w)
     close(w->exec);
     w->exec = -1;
     if (n == 0) {
+        if (w->plan->secrets != NULL && w->plan->notify)
+            credentials_recall(w->plan->secrets_folder, &w->secrets);
         warden_tell(w, GUARDIAN_STARTED, w->main_group, 0);
         if (w->terminated)
             warden_terminate(w);

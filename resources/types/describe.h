@@ -25,6 +25,8 @@
     }
 #define SWITCH(name_, default_, description_) \
     NUMBER(name_, default_, 1, description_, .measure = {.words = measure_switch})
+#define SECRETS(description_) TEXTS("Secrets", description_, .secret = true, .assignments = true)
+#define CREDENTIALS SECRETS("files in $CREDENTIALS_DIRECTORY, each NAME=VALUE or NAME=file:/PATH")
 #define MS .measure = {.unit = UNIT_MS}
 
 #endif

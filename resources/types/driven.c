@@ -10,6 +10,7 @@
 #include "base/error.h"
 #include "base/log.h"
 #include "base/memory.h"
+#include "resources/run/credentials.h"
 #include "resources/run/holds.h"
 #include "resources/types/driven_private.h"
 #include "resources/types/driver_order.h"
@@ -237,6 +238,7 @@ static void driven_online(struct handler *h, const uint8_t *instructions, size_t
         .host_processes = true,
         .budget_ms = c->type->ends_at_once ? 0 : c->budget_ms,
         .driver = &h->driver,
+        .secrets_folder = credentials_folder(c->dir, c->id, &h->arena),
         .output_mib_s = GUARDIAN_OUTPUT_MIB_S,
     };
     h->guardian = guardian_start(c->guardians, &h->plan, &driven_guardian_events, h);
@@ -325,6 +327,7 @@ static void on_closed(uv_handle_t *handle)
 static void driven_close(struct handler *h)
 {
     assert(h->guardian == NULL);
+    credentials_remove(h->plan.secrets_folder);
     if (h->driver.holds_fd >= 0) {
         unlink(h->driver.holds_path);
         close(h->driver.holds_fd);

@@ -6,8 +6,11 @@
 #include <string.h>
 
 #include "base/error.h"
+#include "base/secret.h"
 #include "base/text.h"
 #include "resources/types/types.h"
+
+enum { SECRETS_MAX = 128 };
 
 static bool is_text(const struct value *v)
 {
@@ -63,7 +66,7 @@ static uint32_t check_dword(const struct type_property *p, const struct value *v
 {
     uint32_t number;
 
-    if (!value_to_dword(v, &number)) {
+    if (!value_to_dword(v, &number) || (p->secret && (number < p->min || number > p->max))) {
         snprintf(message, size, "property %s must be a number from %" PRIu32 " to %" PRIu32,
                  p->name, p->min, p->max);
         return ERROR_INVALID_PARAMETER;
@@ -76,17 +79,58 @@ static uint32_t check_dword(const struct type_property *p, const struct value *v
     return 0;
 }
 
+/* Refuse what is meant to name a file but does not: the service would get it as its password. */
+static uint32_t check_secret(const char *name, size_t name_len, const char *value, char *message,
+                             size_t size)
+{
+    if (strncmp(value, "file:", strlen("file:")) != 0 || secret_path(value) != NULL)
+        return 0;
+    snprintf(message, size, "the secret %.*s begins with file:, so it must be file:/PATH",
+             (int)name_len, name);
+    return ERROR_INVALID_PARAMETER;
+}
+
+/* Check item `i` of a list of secrets. The message quotes nothing that may be a value. */
+static uint32_t check_secret_item(const struct type_property *p, const struct value *items,
+                                  uint32_t i, char *message, size_t size)
+{
+    const char *item = items[i].str;
+    size_t len = strcspn(item, "=");
+
+    if (item[len] != '=' || !secret_name_is_valid(item, len)) {
+        snprintf(message, size,
+                 "property %s: item %" PRIu32 " is not NAME=VALUE with a NAME of up to %d letters, "
+                 "digits and _-., and no dot first",
+                 p->name, i + 1, SECRET_NAME_BYTES_MAX);
+        return ERROR_INVALID_PARAMETER;
+    }
+    for (uint32_t k = 0; k < i; k++) {
+        if (strncmp(items[k].str, item, len + 1) != 0)
+            continue;
+        snprintf(message, size, "property %s has %.*s twice", p->name, (int)len, item);
+        return ERROR_INVALID_PARAMETER;
+    }
+    return check_secret(item, len, item + len + 1, message, size);
+}
+
 static uint32_t check_strings(const struct type_property *p, const struct value *v, char *message,
                               size_t size)
 {
     const struct value *items = v->type == VALUE_ARRAY ? v->items : v;
     uint32_t count = v->type == VALUE_ARRAY ? v->len : 1;
 
+    if (p->secret && count > SECRETS_MAX) {
+        snprintf(message, size, "property %s has at most %d items", p->name, SECRETS_MAX);
+        return ERROR_INVALID_PARAMETER;
+    }
     for (uint32_t i = 0; i < count; i++) {
         if (!is_text(&items[i])) {
             snprintf(message, size, "property %s must be a list of texts", p->name);
             return ERROR_INVALID_PARAMETER;
         }
+        if (p->secret && p->assignments && items[i].len > 0 &&
+            check_secret_item(p, items, i, message, size) != 0)
+            return ERROR_INVALID_PARAMETER;
         if (p->assignments && items[i].len > 0 && !is_assignment(items[i].str)) {
             snprintf(message, size, "property %s: \"%.100s\" is not of the form NAME=VALUE",
                      p->name, items[i].str);
@@ -125,6 +169,8 @@ uint32_t type_check_property(const struct type *t, const char *name, const struc
         snprintf(message, size, "property %s must be a text", p->name);
         return ERROR_INVALID_PARAMETER;
     }
+    if (p->secret && is_text(value))
+        return check_secret(p->name, strlen(p->name), value->str, message, size);
     return 0;
 }
 

@@ -17,7 +17,7 @@ struct type_property {
     const char *name; /* Compared without case. */
     enum type_property_kind kind;
     bool required;            /* Must be set to come online, but not to be created. */
-    bool secret;              /* A password or a key. */
+    bool secret;              /* Masked in all answers; may be "file:/path" (base/secret.h). */
     bool assignments;         /* MULTI_SZ: each string is NAME=VALUE. */
     uint32_t min, max;        /* DWORD. */
     uint32_t default_dword;   /* DWORD. */

@@ -117,6 +117,17 @@ def test_it_is_killed_by_instruction_or_after_its_time(engine, how):
     assert ("within StopTimeout" in box.shown()) == (how == "overdue")
 
 
+def test_it_reads_secrets_that_the_engine_is_not_told(engine):
+    box = Box(engine, "User=12", "Secrets=pw=open-sesame", "StopTimeout=0",
+              script="cat $CREDENTIALS_DIRECTORY/pw >/box/got; sleep NUMBER & wait").online()
+    assert (box.folder / "got").read_text() == "open-sesame"
+    assert "sesame" not in str(engine.inspect(box.container))
+    assert box.node.sh("setpriv --reuid 12 --regid 12 --clear-groups cat "
+                       "$(find /run/holdfast-secrets -name pw) 2>&1 || true").endswith("denied")
+    box.do("offline", "--wait")
+    assert box.node.sh("ls /run/holdfast-secrets") == ""
+
+
 def test_its_exit_status_and_last_words_are_told(engine):
     box = Box(engine, script="echo no luck; exit 3")
     assert "exited with status 3" in box.failure()
@@ -178,7 +189,8 @@ def test_its_image_is_pulled_as_the_policy_says(engine):
     box.do("set", "Pull=missing")
     box.do("online")
     wait_for(lambda: "cannot pull the image" in box.shown(), "the registry refuses")
-    box.do("set", "RegistryLogin=me:secret")
+    node.write("/tmp/login", "me:secret\n")
+    box.do("set", "RegistryLogin=file:/tmp/login")
     box.online().do("offline", "--wait")
     node.sh("systemctl stop registry")
     box.do("set", "Pull=always")

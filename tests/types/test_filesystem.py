@@ -264,6 +264,14 @@ def test_a_source_that_is_no_device(node):
     assert mount.name not in node.sh(f"cat /proc/self/mounts /proc/{mount.naps()[0]}/mounts")
 
 
+def test_its_options_can_name_the_files_of_its_secrets(node):
+    mount = Mount(node, "scratch", "Type=overlay", "Options=ro,lowerdir={secrets}:/dev/shm",
+                  "Secrets=pw=open-sesame")
+    mount.do("online", "Online")
+    assert mount.sh('cat "$D/pw"') == "open-sesame"
+    mount.do("offline", "Offline")
+
+
 def test_an_image_file(node):
     os.mknod(node.path("/dev/loop-control"), stat.S_IFCHR | 0o600, os.makedev(10, 237))
     for number in range(256):

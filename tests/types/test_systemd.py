@@ -104,6 +104,18 @@ def test_a_unit_that_the_boot_starts_without_being_enabled_is_left_alone(node, b
     assert "after a boot" in u.wait("Failed") and u.pids()
 
 
+def test_its_secrets_are_credentials_of_the_unit(node):
+    node.sh("mount --make-shared /run")  # As on a real machine: systemd mounts credentials there.
+    u = Unit(node, "User=nobody\nExecStart=/bin/sh -c 'cp ${CREDENTIALS_DIRECTORY}/pw /tmp/NAME.got; "
+                   "exec /bin/sleep 8NUMBER'\n", "Secrets=pw=open-sesame")
+    u.online()
+    wait_for(u.pids, "it runs")
+    assert u.file("got").read_text() == "open-sesame"
+    assert "sesame" not in u.sh("systemctl cat NAME; systemctl show NAME")
+    u.sh("holdfast resource offline NAME --wait")
+    assert u.sh("ls /run/holdfast-secrets") == ""
+
+
 def test_a_failure_is_told_at_once_with_its_status(node):
     u = Unit(node, "ExecStart=/bin/sh -c 'read x </tmp/NAME.go; exit 3'\nRestart=always\n",
              "LooksAlivePollInterval=1h", "IsAlivePollInterval=1h")

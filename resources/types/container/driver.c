@@ -6,6 +6,7 @@
 
 #include "base/clock.h"
 #include "base/error.h"
+#include "resources/driver/secrets.h"
 #include "resources/run/hold_process.h"
 #include "resources/types/container/custody.h"
 #include "resources/types/container/engine.h"
@@ -69,8 +70,11 @@ static enum driver_outcome wait_until_healthy(struct driver *d)
 
 static enum driver_outcome container_online(struct driver *d)
 {
-    enum driver_outcome outcome = start_container(d);
+    enum driver_outcome outcome =
+        driver_secrets_provide(d, d->type, &(struct credentials_reader){.through_mount = true});
 
+    if (outcome == DRIVER_DONE)
+        outcome = start_container(d);
     if (outcome == DRIVER_DONE)
         outcome = watch(d, 0);
     if (outcome == DRIVER_DONE && driver_number(d, "WaitUntilHealthy") != 0)

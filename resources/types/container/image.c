@@ -2,6 +2,7 @@
 
 #include "base/clock.h"
 #include "base/error.h"
+#include "resources/driver/secrets.h"
 #include "resources/types/container/engine.h"
 
 enum pull_policy { PULL_NEVER, PULL_MISSING, PULL_ALWAYS };
@@ -36,12 +37,12 @@ static const char *base64_url(const char *text, struct arena *a)
 /* Get the header line for RegistryLogin; NULL if that is not set. */
 static const char *login_header(struct driver *d)
 {
-    const char *login = driver_text(d, "RegistryLogin"), *header;
-    size_t len = strcspn(login, ":");
+    const char *login = driver_secret(d, "RegistryLogin"), *header;
+    size_t len = login != NULL ? strcspn(login, ":") : 0;
     json_t *both;
     char *text;
 
-    if (login[0] == '\0')
+    if (login == NULL)
         return NULL;
     both = json_pack("{ss% ss}", "username", login, len, "password",
                      login[len] == ':' ? login + len + 1 : "");

@@ -7,11 +7,13 @@
 
 #include "base/digest.h"
 #include "base/error.h"
+#include "resources/driver/secrets.h"
 #include "resources/types/container/engine.h"
 
 #define LABEL_RESOURCE "holdfast.resource"
 #define LABEL_FOLDER "holdfast.folder"
 #define LABEL_DIGEST "holdfast.configuration"
+#define CREDENTIALS_TARGET "/run/secrets"
 #define INVALID(...) \
     driver_say(DRIVER_NOWHERE, ERROR_CLUSTER_RESOURCE_CONFIGURATION_ERROR, __VA_ARGS__)
 
@@ -105,6 +107,18 @@ static void add_environment(struct driver *d, json_t *spec)
     json_array_append_new(all, json_sprintf("HOLDFAST_GROUP=%s", d->group));
     json_array_append_new(all, json_sprintf("HOLDFAST_RESOURCE=%s", d->resource));
     json_array_append_new(all, json_sprintf("HOLDFAST_TOKEN=%" PRIu64, d->token));
+}
+
+/* The engine gets only the path of the secrets: it keeps what it is told, and shows it. */
+static void add_credentials(json_t *spec, json_t *host)
+{
+    if (driver_credentials() == NULL)
+        return;
+    json_array_append_new(part(host, "Mounts", json_array),
+                          json_pack("{ss ss ss sb}", "Type", "bind", "Source", driver_credentials(),
+                                    "Target", CREDENTIALS_TARGET, "ReadOnly", true));
+    json_array_append_new(part(spec, "Env", json_array),
+                          json_string("CREDENTIALS_DIRECTORY=" CREDENTIALS_TARGET));
 }
 
 static enum driver_outcome add_volume(struct driver *d, json_t *host, const char *volume)
@@ -221,6 +235,7 @@ static enum driver_outcome add_properties(struct driver *d, json_t *spec)
     if (memory_bytes != 0)
         json_object_set_new(host, "Memory", json_integer(memory_bytes));
     add_environment(d, spec);
+    add_credentials(spec, host);
     for (const char **v = driver_strings(d, "Volumes"); *v != NULL && outcome == DRIVER_DONE; v++)
         outcome = add_volume(d, host, *v);
     for (const char **p = driver_strings(d, "Ports"); *p != NULL && outcome == DRIVER_DONE; p++)

@@ -10,6 +10,7 @@ static const struct measure_word pulls[] = {{"never", 0}, {"missing", 1}, {"alwa
         TEXT("Command", "",                                                                        \
              "words to run, with quotes as in a shell but no expansion; empty: the image's own"),  \
         TEXTS("Environment", "more environment, each NAME=VALUE", .assignments = true),            \
+        CREDENTIALS,                                                                               \
         TEXTS("Volumes",                                                                           \
               "each SOURCE:TARGET[:OPTIONS]; SOURCE is a path or the name of a volume"),           \
         TEXTS("Ports", "ports to publish, each [ADDRESS:]OUTSIDE:INSIDE[/udp]"),                   \

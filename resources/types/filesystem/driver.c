@@ -19,6 +19,7 @@
 #include "base/clock.h"
 #include "base/error.h"
 #include "resources/driver/claim.h"
+#include "resources/driver/secrets.h"
 #include "resources/run/hold_mount.h"
 #include "resources/types/filesystem/checks.h"
 #include "resources/types/filesystem/directory.h"
@@ -311,8 +312,11 @@ static enum driver_outcome start(struct driver *d)
 /* No other node may try a device that is mounted here, whatever the refusal was. */
 static enum driver_outcome filesystem_online(struct driver *d)
 {
-    enum driver_outcome outcome = start(d);
+    enum driver_outcome outcome =
+        driver_secrets_provide(d, d->type, &(struct credentials_reader){0});
 
+    if (outcome == DRIVER_DONE)
+        outcome = start(d);
     return outcome != DRIVER_DONE && is_used_unheld(d) ? DRIVER_NOWHERE : outcome;
 }
 

@@ -10,6 +10,7 @@
 #include "base/clock.h"
 #include "base/error.h"
 #include "resources/driver/program.h"
+#include "resources/driver/secrets.h"
 #include "resources/types/filesystem/kinds.h"
 
 enum {
@@ -96,10 +97,23 @@ enum driver_outcome mounting_fsck(struct driver *d, const struct source *s)
                        s->type, driver_text(d, "Device"), program_describe(&r, &d->call));
 }
 
+/* Get Options with the folder of the secrets in the place of "{secrets}". */
+static char *options_with_secrets(struct driver *d)
+{
+    static const char word[] = "{secrets}";
+    const char *done = "", *rest = driver_text(d, "Options"), *at;
+
+    for (; driver_credentials() != NULL && (at = strstr(rest, word)) != NULL;
+         rest = at + strlen(word))
+        done =
+            arena_printf(&d->call, "%s%.*s%s", done, (int)(at - rest), rest, driver_credentials());
+    return arena_printf(&d->call, "%s%s", done, rest);
+}
+
 /* Leave out the option "loop": an image is attached already. */
 static const char *options_for(struct driver *d)
 {
-    char *rest = arena_printf(&d->call, "%s", driver_text(d, "Options"));
+    char *rest = options_with_secrets(d);
     const char *options = "defaults", *option;
 
     if (!list_has(rest, "loop"))

@@ -15,6 +15,7 @@ static const struct type_property properties[] = {
     TEXT("Directory", "", "where it is mounted; made if it is missing", .required = true),
     TEXT("Type", "", "such as ext4, xfs or nfs; empty: found out, with a long TerminateBudget"),
     TEXT("Options", "", "options for mount, separated by commas"),
+    SECRETS("files that Options names as {secrets}/NAME, each NAME=VALUE or NAME=file:/PATH"),
     SWITCH("Fsck", 1, "run fsck -p before mounting, for the types that need it"),
     SWITCH("WriteCheck", 1, "the thorough check writes a file and reads it back"),
     NUMBER("CheckTimeout", 20000, UINT32_MAX, "time for the thorough check", MS, .min = 1),

@@ -7,6 +7,7 @@
 
 #include "base/error.h"
 #include "resources/driver/program.h"
+#include "resources/driver/secrets.h"
 #include "resources/types/describe.h"
 #include "resources/types/ocf/files.h"
 #include "resources/types/ocf/tools.h"
@@ -114,10 +115,13 @@ static void add_parameters(struct variables *v, const struct instance *in)
         const struct value_pair *pair = &d->properties->pairs[i];
         const struct type_property *known = type_find_property(&in->type, pair->key.str);
         const char *name = known != NULL ? known->name : pair->key.str;
+        const char *secret = driver_secret(d, name);
 
         if (type_find_property(d->type, name) != NULL)
             continue;
-        if (pair->value.type == VALUE_UINT)
+        if (secret != NULL) /* Agents take parameters in no other way. */
+            add(v, arena_printf(&d->call, "OCF_RESKEY_%s=%s", name, secret));
+        else if (pair->value.type == VALUE_UINT)
             add(v, arena_printf(&d->call, "OCF_RESKEY_%s=%" PRIu64, name, pair->value.uint));
         else if (pair->value.type == VALUE_STR && pair->value.len > 0)
             add(v, arena_printf(&d->call, "OCF_RESKEY_%s=%s", name, pair->value.str));

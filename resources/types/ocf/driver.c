@@ -12,6 +12,7 @@
 
 #include "base/clock.h"
 #include "base/error.h"
+#include "resources/driver/secrets.h"
 #include "resources/types/ocf/actions.h"
 #include "resources/types/ocf/commands.h"
 #include "resources/types/ocf/tools.h"
@@ -360,6 +361,8 @@ static enum driver_outcome ocf_online(struct driver *d)
     if (holds_find(d->holds, HOLD_UNDO, NULL))
         return driver_fail(ERROR_PROCESS_ABORTED, "its driver ended while the agent started it");
     outcome = load(d, true);
+    if (outcome == DRIVER_DONE)
+        outcome = driver_secrets_provide(d, &resource.type, &(struct credentials_reader){0});
     if (outcome == DRIVER_DONE)
         outcome = check_properties(d);
     if (outcome == DRIVER_DONE)

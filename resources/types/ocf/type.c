@@ -24,6 +24,7 @@ static const struct type_property properties[] = {
            .measure = {.words = roles}),
     SWITCH("WithoutNotify", 0, "allow a Role although the agent expects notifications"),
     TEXTS("Environment", "more environment for the agent, each NAME=VALUE", .assignments = true),
+    CREDENTIALS,
 };
 
 static uint32_t ending_ms_for(const struct type *t, const struct value *set)

@@ -9,6 +9,7 @@
 #include "base/error.h"
 #include "base/log.h"
 #include "base/memory.h"
+#include "resources/run/credentials.h"
 #include "resources/run/foreign_text.h"
 #include "resources/types/process/private.h"
 
@@ -174,6 +175,8 @@ static const char *awaited(const struct handler *h, struct arena *a)
 {
     const char *const *commands = h->plan.commands;
 
+    if (h->state == PROCESS_STARTING && h->started_ms == 0 && h->plan.secrets != NULL)
+        return "its command has not begun: the file of a secret may hang";
     if (h->state == PROCESS_STARTING && h->plan.one_shot)
         return arena_printf(a, "CommandLine has not ended: %s", commands[GUARDIAN_MAIN]);
     if (h->state == PROCESS_WAITING && h->awaits_notice)
@@ -217,6 +220,7 @@ static void on_closed(uv_handle_t *handle)
 static void process_close(struct handler *h)
 {
     assert(h->guardian == NULL);
+    credentials_remove(h->plan.secrets_folder);
     uv_close((uv_handle_t *)&h->timer, on_closed);
     uv_close((uv_handle_t *)&h->extension, on_closed);
 }

@@ -1,4 +1,5 @@
 /* Turns the properties of a process into the plan of its guardian. */
+#include "resources/run/credentials.h"
 #include "resources/run/probe.h"
 #include "resources/run/rlimits.h"
 #include "resources/types/environment.h"
@@ -88,6 +89,16 @@ static const char *plan_files(struct handler *h)
     return NULL;
 }
 
+static void plan_secrets(struct handler *h)
+{
+    const char **items = strings(h, "Secrets");
+
+    if (items[0] == NULL)
+        return;
+    h->plan.secrets = items;
+    h->plan.secrets_folder = credentials_folder(h->context->dir, h->context->id, &h->arena);
+}
+
 const char *process_make_plan(struct handler *h)
 {
     const struct handler_context *c = h->context;
@@ -125,6 +136,7 @@ const char *process_make_plan(struct handler *h)
         .notify = h->awaits_notice || number(h, "WatchdogTimeout") != 0,
         .watchdog_ms = number(h, "WatchdogTimeout"),
     };
+    plan_secrets(h);
     why = plan_probes(h);
     if (why == NULL)
         why = plan_rlimits(h);

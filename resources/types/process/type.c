@@ -61,6 +61,7 @@ static const struct type_property properties[] = {
     TEXT("Group", "", "group to run in; empty: that of User"),
     TEXTS("EnvironmentFiles",
           "files with lines NAME=VALUE; one with - before its path may be missing"),
+    CREDENTIALS,
     SWITCH("OneShot", 0, "1: online once CommandLine has exited with 0; StopCommand undoes it"),
     NUMBER("StopSignal", 15, 64, "signal that stops it, instead of SIGTERM", .min = 1,
            .measure = {.words = signals}),

@@ -12,6 +12,7 @@
 #include "resources/driver/claim.h"
 #include "resources/driver/driver.h"
 #include "resources/driver/program.h"
+#include "resources/driver/secrets.h"
 
 static const char *const *environment(struct driver *d, uint32_t time_ms)
 {
@@ -113,6 +114,8 @@ static bool is_on_resource(struct driver *d)
 static enum driver_outcome script_online(struct driver *d)
 {
     struct hold undo = {.kind = HOLD_UNDO};
+    const char *user = driver_text(d, "User");
+    const struct credentials_reader reader = {.user = user[0] != '\0' ? user : NULL};
     struct program_result r;
     bool runs;
 
@@ -121,11 +124,13 @@ static enum driver_outcome script_online(struct driver *d)
                           "%s is on a File System resource, which may end before the script has "
                           "undone its work: put the script on each node's own disk",
                           driver_text(d, "ScriptFilepath"));
+    if (driver_secrets_provide(d, d->type, &reader) != DRIVER_DONE)
+        return DRIVER_FAILED;
     runs = run(d, "is-alive", "CheckTimeout", &r);
     if (r.error != 0)
         return driver_say(DRIVER_NOT_HERE, error_from_errno(r.error), "%s %s%s",
                           driver_text(d, "ScriptFilepath"), program_describe(&r, &d->call),
-                          driver_text(d, "User")[0] != '\0' ? "; or its User is unknown here" : "");
+                          reader.user != NULL ? "; or its User is unknown here" : "");
     if (r.status < 0) /* The service may run already, and must not be started twice. */
         return say(d, DRIVER_FAILED, "is-alive", &r);
     /* The clean-up may have to run two verbs. */

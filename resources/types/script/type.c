@@ -6,6 +6,7 @@ static const struct type_property properties[] = {
          "program that is called with online, offline, terminate, looks-alive or is-alive",
          .required = true),
     TEXTS("Environment", "more environment, each NAME=VALUE", .assignments = true),
+    CREDENTIALS,
     TEXT("User", "", "account to run as; empty: the monitor's own"),
     NUMBER("StartTimeout", 60000, UINT32_MAX, "time for online", MS, .min = 1),
     NUMBER("CheckTimeout", 10000, UINT32_MAX, "time for looks-alive and for is-alive", MS,

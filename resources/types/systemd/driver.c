@@ -10,6 +10,7 @@
 
 #include "base/clock.h"
 #include "base/error.h"
+#include "resources/driver/secrets.h"
 #include "resources/types/systemd/gate.h"
 #include "resources/types/systemd/refusal.h"
 #include "resources/types/systemd/unit_cgroup.h"
@@ -176,6 +177,8 @@ static enum driver_outcome prepare(struct driver *d, struct service *s)
     if (!seen.reserved && errno == EWOULDBLOCK)
         return driver_say(DRIVER_NOWHERE, ERROR_ALREADY_EXISTS,
                           "another resource runs %s on this node: delete one of the two", s->id);
+    if (driver_secrets_provide(d, d->type, &(struct credentials_reader){0}) != DRIVER_DONE)
+        return service_is_down(s) ? DRIVER_FAILED : DRIVER_NOWHERE;
     undo.undo.limit_ms = driver_number(d, "StopTimeout");
     if (!seen.reserved || !unit_cgroup_hold(d, s) || !gate_open(d, s->id) ||
         !gate_install(d, s->id))

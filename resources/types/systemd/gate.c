@@ -9,6 +9,8 @@
 #include <systemd/sd-login.h>
 #include <unistd.h>
 
+#include "resources/driver/secrets.h"
+
 #define PERMITS "/run/holdfast-permits"
 #define DROP_IN "zz-holdfast.conf" /* Drop-ins apply in the order of their names. */
 
@@ -48,11 +50,11 @@ bool gate_reserve(struct driver *d, const char *unit)
     return false;
 }
 
-static bool file_has(const char *path, const char *text)
+static bool file_has(const char *path, const char *text, struct arena *a)
 {
-    char found[1024];
+    char *found = arena_alloc(a, strlen(text) + 1);
     int fd = open(path, O_RDONLY | O_CLOEXEC);
-    ssize_t len = fd < 0 ? -1 : read(fd, found, sizeof found);
+    ssize_t len = fd < 0 ? -1 : read(fd, found, strlen(text) + 1);
 
     if (fd >= 0)
         close(fd);
@@ -67,6 +69,20 @@ static bool file_write(const char *path, const char *text)
     if (fd >= 0)
         close(fd);
     return written;
+}
+
+/* Get the lines that have systemd copy the secrets into the unit's own $CREDENTIALS_DIRECTORY. */
+static const char *credential_lines(struct driver *d)
+{
+    const char *lines = "";
+
+    for (const char **item = driver_strings(d, "Secrets"); *item != NULL; item++) {
+        int len = (int)strcspn(*item, "=");
+
+        lines = arena_printf(&d->call, "%sLoadCredential=%.*s:%s/%.*s\n", lines, len, *item,
+                             driver_credentials(), len, *item);
+    }
+    return lines;
 }
 
 bool gate_install(struct driver *d, const char *unit)
@@ -85,10 +101,10 @@ bool gate_install(struct driver *d, const char *unit)
                      "[Service]\n"
                      "Restart=no\n"
                      "RestartForceExitStatus=\n"
-                     "StandardInput=file:" PERMITS "/%%n.exec\n",
-                     gate_node_unit(&d->call));
+                     "StandardInput=file:" PERMITS "/%%n.exec\n%s",
+                     gate_node_unit(&d->call), credential_lines(d));
 
-    if (file_has(path, text))
+    if (file_has(path, text, &d->call))
         return true;
     return (mkdir(folder, 0755) == 0 || errno == EEXIST) && file_write(draft, text) &&
            rename(draft, path) == 0;

@@ -7,6 +7,7 @@ static const struct type_property properties[] = {
     NUMBER("StartTimeout", 100000, UINT32_MAX, "time for systemd to start it", MS, .min = 1),
     NUMBER("StopTimeout", 100000, UINT32_MAX,
            "time for systemd to stop it; then all its processes are killed", MS, .min = 1),
+    CREDENTIALS,
 };
 
 const struct type systemd_type = {

@@ -1,0 +1,85 @@
+#include "resources/driver/secrets.h"
+
+#include <errno.h>
+#include <stdlib.h>
+
+#include "base/error.h"
+#include "base/secret.h"
+
+/* A process is the driver of one resource, so these are the state of the process. */
+static struct secrets secrets;
+static const char *directory;
+
+static void announce(struct driver *d, const char *folder)
+{
+    for (const struct secret *s = secrets.first; s != NULL && directory == NULL; s = s->next)
+        if (s->is_credential)
+            directory = credentials_directory(folder, &d->arena);
+    if (directory != NULL)
+        setenv("CREDENTIALS_DIRECTORY", directory, 1);
+}
+
+void driver_secrets_recall(struct driver *d)
+{
+    const char *folder = credentials_folder(d->dir, d->id, &d->arena);
+
+    if (credentials_recall(folder, &secrets))
+        announce(d, folder);
+}
+
+/* Name the file to the monitor first: it may be on a file system that hangs. */
+static void tell_reading(const char *value)
+{
+    if (secret_path(value) != NULL)
+        driver_progress(0, "the file %s of a secret", secret_path(value));
+}
+
+static bool read_property(struct driver *d, const struct type *t, const struct type_property *p)
+{
+    const char *value;
+
+    if (p->kind == TYPE_MULTI_SZ) {
+        for (const char **item = driver_strings(d, p->name); *item != NULL; item++) {
+            tell_reading(strchr(*item, '=') != NULL ? strchr(*item, '=') + 1 : "");
+            if (!secrets_read_credentials(&secrets, (const char *const[]){*item, NULL}))
+                return false;
+        }
+        return true;
+    }
+    value = type_get_text(t, d->properties, p->name, &d->call);
+    tell_reading(value);
+    return value[0] == '\0' || secrets_read(&secrets, p->name, value);
+}
+
+enum driver_outcome driver_secrets_provide(struct driver *d, const struct type *t,
+                                           const struct credentials_reader *reader)
+{
+    const char *folder = credentials_folder(d->dir, d->id, &d->call);
+    bool done = true;
+
+    if (secrets.first != NULL) /* A former driver has begun the start with these. */
+        return DRIVER_DONE;
+    for (const struct type_property *p = t->properties;
+         done && p < t->properties + t->property_count; p++)
+        if (p->secret && p->kind != TYPE_DWORD && type_has(t, d->properties, p->name))
+            done = read_property(d, t, p);
+    if (!done || (secrets.first != NULL && !credentials_write(folder, &secrets, reader)))
+        return driver_fail(error_from_errno(errno), "%s", secrets.why);
+    announce(d, folder);
+    return DRIVER_DONE;
+}
+
+const char *driver_secret(struct driver *d, const char *name)
+{
+    return secrets_text(&secrets, name, &d->call);
+}
+
+const char *driver_credentials(void)
+{
+    return directory;
+}
+
+void driver_secrets_strike(char *text)
+{
+    secrets_strike(&secrets, text);
+}

@@ -1,0 +1,26 @@
+/* The secrets of a driver's resource. They are read once, at the start, and kept for later drivers
+ * of the same life (resources/run/credentials.h). Whatever the driver tells the monitor or logs has
+ * them struck out. */
+#ifndef HOLDFAST_RESOURCES_DRIVER_SECRETS_H
+#define HOLDFAST_RESOURCES_DRIVER_SECRETS_H
+
+#include "resources/driver/driver.h"
+#include "resources/run/credentials.h"
+
+/* Read the properties that `t` marks as secret, and write the files of the property Secrets for
+ * `reader`. Call it in online(), before anything is started. Returns DRIVER_DONE, or says which
+ * file cannot be read. */
+enum driver_outcome driver_secrets_provide(struct driver *d, const struct type *t,
+                                           const struct credentials_reader *reader);
+/* Get the value of the secret property `name`; NULL if it is none, or not set. The text lives as
+ * long as the call. */
+const char *driver_secret(struct driver *d, const char *name);
+/* Get the $CREDENTIALS_DIRECTORY, which the programs that the driver runs have in their
+ * environment. NULL if the property Secrets is empty. */
+const char *driver_credentials(void);
+void driver_secrets_strike(char *text);
+
+/* For driver_main(): take over the secrets that a former driver has read. */
+void driver_secrets_recall(struct driver *d);
+
+#endif

@@ -1,0 +1,43 @@
+/* The values of some secrets, as they are on this node: a value "file:/path" has been read. Any
+ * thread; no libuv. */
+#ifndef HOLDFAST_RESOURCES_SECRETS_H
+#define HOLDFAST_RESOURCES_SECRETS_H
+
+#include <stdbool.h>
+#include <stddef.h>
+
+#include "base/value.h"
+
+enum { SECRET_FILE_BYTES_MAX = 1 << 20, SECRET_WHY_BYTES = 300 };
+
+struct secret {
+    struct secret *next;
+    const char *name;
+    const char *bytes; /* Any bytes, and then a NUL. */
+    size_t len;
+    bool is_credential; /* It is an item of the property Secrets, not a property of its own. */
+};
+
+/* A zeroed struct is an empty list. */
+struct secrets {
+    struct secret *first;
+    struct arena arena;
+    char why[SECRET_WHY_BYTES]; /* The last failure, with its remedy. It quotes no secret. */
+};
+
+void secrets_release(struct secrets *s);
+/* Add a copy of `secret`. */
+void secrets_add(struct secrets *s, const struct secret *secret);
+/* Add the property `name` with `value`, as it is set. Blocks if that names a file. Returns false
+ * with errno and `why`. */
+bool secrets_read(struct secrets *s, const char *name, const char *value);
+/* Like secrets_read(), for the items NAME=VALUE of the property Secrets; NULL after the last. */
+bool secrets_read_credentials(struct secrets *s, const char *const *items);
+
+/* Get the property `name` without the end of its last line, in `a`; NULL if it is not listed. */
+const char *secrets_text(const struct secrets *s, const char *name, struct arena *a);
+/* Strike all secrets out of `len` bytes (base/secret.h). Returns the new length. */
+size_t secrets_strike_bytes(const struct secrets *s, char *text, size_t len);
+void secrets_strike(const struct secrets *s, char *text);
+
+#endif
