@@ -120,6 +120,7 @@ static const char wait_notes[] =
 static const char setting_notes[] =
     "VALUE is a number if it looks like one (2, 0x1f), otherwise text; PROP:sz=VALUE,\n"
     "PROP:dword=VALUE and PROP:multi=VALUE force it. A PROP given more than once is a list.\n"
+    "PROP:stdin=TEXT appends standard input to TEXT, for secrets: Secrets:stdin=DB_PASSWORD=\n"
     "Choices have words, times may have a unit: RestartAction=failover, PendingTimeout=3min.\n";
 
 static const char create_notes[] =

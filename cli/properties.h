@@ -57,7 +57,6 @@ const char *property_preset(struct arena *a, const struct property_info *info);
 /* One property of an object, as it is shown to people. */
 struct property_shown {
     const struct value_pair *pair;
-    bool masked;        /* A secret: `value` does not show it. */
     bool missing;       /* Not in the node's answer: `pair` has the default. */
     const char *value;  /* "180000 ms (3 min)" */
     const char *origin; /* "set", "default", "needed", "pending"; "": none of these. */

@@ -80,13 +80,43 @@ const char *setting_parse(struct arena *a, const char *text, struct setting *ret
     return NULL;
 }
 
+/* If `s` is PROP:stdin=TEXT, make its value TEXT and then all of standard input, without the end of
+ * the last line. So a secret need not stand on a command line. Returns a fault, or NULL. */
+static const char *take_input(struct cli *cli, struct setting *s, bool *is_read)
+{
+    static const char suffix[] = ":stdin";
+    enum { INPUT_BYTES_MAX = 1 << 20 };
+    const char *colon = strrchr(s->name, ':');
+    char *input;
+    size_t len;
+
+    if (colon == NULL || colon == s->name || !name_equal(colon, suffix))
+        return NULL;
+    if (*is_read)
+        return "only one PROP:stdin= can be given";
+    *is_read = true;
+    input = arena_alloc(&cli->arena, INPUT_BYTES_MAX + 1);
+    len = cli->io->in != NULL ? fread(input, 1, INPUT_BYTES_MAX, cli->io->in) : 0;
+    if (len > 0 && input[len - 1] == '\n')
+        input[--len] = '\0';
+    if (len == 0 || len >= INPUT_BYTES_MAX - 1 || strlen(input) != len)
+        return "PROP:stdin= needs a text on standard input; for other bytes use file:/PATH";
+    *s = (struct setting){.name = arena_strndup(&cli->arena, s->name, (size_t)(colon - s->name)),
+                          .text = arena_printf(&cli->arena, "%s%s", s->text, input),
+                          .kind = SETTING_SZ};
+    return NULL;
+}
+
 /* Parse `count` words into an array in the arena. Returns NULL after reporting a fault. */
 static struct setting *parse_all(struct cli *cli, const char **words, unsigned count)
 {
     struct setting *all = arena_alloc(&cli->arena, count * sizeof *all + 1);
+    bool is_read = false;
 
     for (unsigned i = 0; i < count; i++) {
         const char *fault = setting_parse(&cli->arena, words[i], &all[i]);
+        if (fault == NULL)
+            fault = take_input(cli, &all[i], &is_read);
         if (fault != NULL) {
             cli_usage(cli, "%s", fault);
             return NULL;

@@ -2,7 +2,6 @@
  * and its purpose. */
 #include <string.h>
 
-#include "base/secret.h"
 #include "base/text.h"
 #include "cli/output.h"
 #include "cli/properties.h"
@@ -50,21 +49,6 @@ static void describe(struct arena *a, const struct property_info *info, struct p
         p->value = measure_text(a, &info->measure, v->integer);
     else if (info->kind == SETTING_MULTI_SZ && v->type == VALUE_ARRAY && !info->assignments)
         p->value = text_list(a, v);
-}
-
-/* Hide the value of a secret. Without the description of a family's member, any of its own
- * properties may be one. */
-static void mask_if_secret(const struct type *type, struct property_shown *p)
-{
-    const struct value *key = &p->pair->key;
-    struct property_info info;
-
-    if (type == NULL || key->type != VALUE_STR || p->pair->value.type == VALUE_NIL)
-        return;
-    p->masked =
-        property_find("resource", type, key->str, &info) ? info.secret : type->family != NULL;
-    if (p->masked)
-        p->value = SECRET_MASK;
 }
 
 static const struct value_pair *preset_pair(struct arena *a, const struct property_info *info)
@@ -155,7 +139,6 @@ unsigned properties_of(struct cli *cli, const char *noun, const struct value *ob
         add(a, *ret, &count, &properties->pairs[i]);
         if (property_find(noun, type, key->str, &info))
             describe(a, &info, &(*ret)[count - 1]);
-        mask_if_secret(type, &(*ret)[count - 1]);
     }
     add_fields(a, object, fields, *ret, &count);
     add_missing(a, noun, type, *ret, &count);
@@ -172,7 +155,7 @@ static const char *text_with_lines(const struct property_shown *p)
     const struct value *v = &p->pair->value;
     const char *end = v->type == VALUE_STR ? strchr(v->str, '\n') : NULL;
 
-    return !p->masked && end != NULL && end[1] != '\0' ? v->str : NULL;
+    return end != NULL && end[1] != '\0' ? v->str : NULL;
 }
 
 /* Print a text of several lines below the name of its property. */
@@ -209,7 +192,6 @@ bool properties_print_pending(struct cli *cli, struct arena *a, const char *inde
             p.value = "(not set)";
         else if (property_find("resource", type, name, &info))
             describe(a, &info, &p);
-        mask_if_secret(type, &p);
         if (text_with_lines(&p) != NULL)
             print_lines(cli, a, arena_printf(a, "%s  ", indent), &p);
         else

@@ -38,15 +38,26 @@ static uint32_t make_dir(const char *path, char **ret_why)
     return code;
 }
 
+/* Make a folder that holds secrets. It may have been copied back with other modes, and the data
+ * folder itself may be open to others for the sake of a socket in it. */
+static uint32_t make_private_dir(const char *path, char **ret_why)
+{
+    uint32_t code = make_dir(path, ret_why);
+
+    if (code == 0)
+        (void)chmod(path, 0700);
+    return code;
+}
+
 static uint32_t make_dirs(struct data_dir *d, char **ret_why)
 {
     char *resources = xasprintf("%s/resources", d->dir);
     uint32_t code = make_dir(d->dir, ret_why);
 
     if (code == 0)
-        code = make_dir(d->raft_dir, ret_why);
+        code = make_private_dir(d->raft_dir, ret_why);
     if (code == 0)
-        code = make_dir(resources, ret_why);
+        code = make_private_dir(resources, ret_why);
     free(resources);
     return code;
 }

@@ -30,7 +30,8 @@ static uint32_t replace(const char *dir, const char *name, const char *text, boo
     char *tmp = xasprintf("%s/%s.new", dir, name);
     uint32_t code = 0;
     size_t len = strlen(text);
-    int fd = open(tmp, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0644);
+    mode_t mode = strcmp(name, "pid") == 0 ? 0644 : 0600;
+    int fd = open(tmp, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, mode);
     ssize_t written = fd >= 0 ? write(fd, text, len) : -1;
 
     if (written >= 0 && written != (ssize_t)len)

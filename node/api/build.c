@@ -8,6 +8,7 @@
 #include "base/text.h"
 #include "node/api/build.h"
 #include "node/api/private.h"
+#include "node/api/secrets.h"
 
 /* Limit for all properties of a call. It leaves room in the frame for the rest of the message. */
 enum { CALL_TEXT_BYTES_MAX = (4 << 20) - (64 << 10) };
@@ -304,7 +305,9 @@ uint32_t build_evict(struct building *b)
 {
     uint32_t code = take_flags(b, &b->cmd.evict.flags);
 
-    return code != 0 ? code : build_named(b);
+    build_named(b);
+    build_warn_of_secrets(b);
+    return code;
 }
 
 uint32_t build_fence_node(struct building *b)
@@ -344,7 +347,8 @@ uint32_t build_fence_create(struct building *b)
 {
     uint32_t code = take_properties(b, 0);
 
-    return code != 0 ? code : build_named(b);
+    build_named(b);
+    return code != 0 ? code : build_device_secrets(b);
 }
 
 /* Take the devices of a fence level, "DEVICE[:OUTLET]" each. */

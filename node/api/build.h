@@ -12,11 +12,12 @@ struct type;
 struct type_found;
 
 /* A command that is built from a call's parameters. It borrows from `arena` and `params`. The
- * caller sets the first three members, and zeroes the others. */
+ * caller sets the first four members, and zeroes the others. */
 struct building {
     struct api *api;
     const struct value *params; /* Checked by method_check(). */
     const struct type_found *found; /* Result of the search for the type; NULL: no search. */
+    bool rehearses;                 /* The command is for a what-if. */
     struct arena arena;         /* The caller releases it. */
     struct command cmd;
     enum object_kind object; /* Kind of object whose common properties the call sets; 0: none. */

@@ -6,6 +6,7 @@
 #include "base/text.h"
 #include "node/api/build.h"
 #include "node/api/private.h"
+#include "node/api/secrets.h"
 #include "node/api/type_search.h"
 #include "node/replica.h"
 #include "resources/types/types.h"
@@ -79,7 +80,7 @@ static uint32_t check_private(struct building *b, const struct type *type, const
             code =
                 type_check_property(type, p->name, &map->pairs[i].value, b->fault, sizeof b->fault);
     }
-    return code;
+    return code != 0 ? code : build_resource_secrets(b, type, r);
 }
 
 /* Get the type `name` as the state describes it. A member without a description is its family. */
@@ -197,13 +198,18 @@ uint32_t build_by_new_type(struct building *b, const char *name)
 }
 
 /* However old this copy of the state is, the type is right, since it never changes. A resource that
- * the copy does not have yet is left to the state machine. */
+ * the copy does not have yet is left to the state machine, unless a mask might become its
+ * secret there. */
 uint32_t build_by_present_type(struct building *b)
 {
     const struct resource *r = cluster_resource_by_name(state_of(b), b->cmd.name);
     const struct type *former = r != NULL ? kept_type(b, r->type) : NULL, *type;
     uint32_t code;
 
+    if (r == NULL && secrets_mask_is_in(b->params)) {
+        snprintf(b->fault, sizeof b->fault, "%.200s", b->cmd.name);
+        return ERROR_RESOURCE_NOT_FOUND;
+    }
     if (former == NULL)
         return 0;
     type = newest_type(b, r->type, former);

@@ -18,6 +18,7 @@
 #include "net/msgpack.h"
 #include "node/api/handlers.h"
 #include "node/api/private.h"
+#include "node/api/secrets.h"
 #include "node/replica.h"
 
 enum { STATE_BYTES_MAX = 1 << 30 };
@@ -166,8 +167,16 @@ static void digest_begin(uv_work_t *work, int status)
 void serve_digest(const struct request *r)
 {
     struct api *a = r->api;
+    const struct cluster *c = replica_cluster(a->config.replica);
     struct digest_query *q = a->digest_next;
 
+    /* A reader knows all else that is digested, and could try guesses of a secret at home. */
+    if (cluster_access(c, &r->caller->author) != ACCESS_FULL && secrets_are_in(c)) {
+        rpc_reply_error(r->rpc, ERROR_ACCESS_DENIED,
+                        "the state has secrets, and its digest could give them away: ask with "
+                        "full access");
+        return;
+    }
     if (q == NULL) {
         q = xcalloc(1, sizeof *q);
         *q = (struct digest_query){.work = {.data = q}, .api = a};

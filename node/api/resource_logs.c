@@ -5,7 +5,8 @@
  *                                                             failed_on is nil
  *
  * A service's log is on the node where it runs or ran last, so the node that is asked passes the
- * question on. Files are read on a thread of the pool. Loop thread. */
+ * question on. Files are read on a thread of the pool, which also strikes the resource's secrets
+ * out of the text. Loop thread. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -16,9 +17,11 @@
 #include "net/msgpack.h"
 #include "node/api/handlers.h"
 #include "node/api/private.h"
+#include "node/api/secrets.h"
 #include "node/config.h"
 #include "node/peers.h"
 #include "node/replica.h"
+#include "resources/run/credentials.h"
 #include "resources/run/log_text.h"
 
 enum { LINES_PRESET = 20, PEER_TIMEOUT_MS = 5000 };
@@ -71,10 +74,44 @@ struct reading {
     const char *node; /* Borrowed from the configuration, which outlives the loop. */
     struct wish wish;
     struct elsewhere elsewhere;
+    const char *dir;    /* The data folder; borrowed, as `node` is. */
+    struct secrets set; /* The resource's secrets as they are set: files have not been read. */
     struct bytes text;
     uint64_t next;
     uint32_t code;
 };
+
+static bool note_secret(const struct secret_place *place, void *data)
+{
+    const struct secret set = {
+        .name = place->name, .bytes = place->value, .len = strlen(place->value)};
+
+    secrets_add(data, &set);
+    return true;
+}
+
+/* Strike out the secrets as they are now, and as the resource was started with them. */
+static void strike_secrets(struct reading *r)
+{
+    char *dir = r->set.first != NULL ? realpath(r->dir, NULL) : NULL;
+    struct secrets values = {0};
+
+    for (const struct secret *s = r->set.first; s != NULL; s = s->next)
+        secrets_read(&values, s->name, s->bytes);
+    if (dir != NULL)
+        credentials_recall(credentials_folder(dir, r->wish.id, &values.arena), &values);
+    r->text.len = secrets_strike_bytes(&values, (char *)r->text.data, r->text.len);
+    secrets_release(&values);
+    free(dir);
+}
+
+static void reading_free(struct reading *r)
+{
+    secrets_release(&r->set);
+    bytes_release(&r->text);
+    free(r->folder);
+    free(r);
+}
 
 static void on_work(uv_work_t *work)
 {
@@ -84,6 +121,7 @@ static void on_work(uv_work_t *work)
         r->wish.follows
             ? log_text_after(r->folder, r->wish.name, r->wish.id, r->wish.after, &r->text, &r->next)
             : log_text_tail(r->folder, r->wish.name, r->wish.id, r->wish.lines, &r->text, &r->next);
+    strike_secrets(r);
     log_text_clean(&r->text);
 }
 
@@ -107,9 +145,7 @@ static void on_work_done(uv_work_t *work, int status)
         rpc_reply(r->request, &result);
     }
     bytes_release(&result);
-    bytes_release(&r->text);
-    free(r->folder);
-    free(r);
+    reading_free(r);
 }
 
 static void read_here(const struct api *a, struct rpc_request *request, const struct wish *w,
@@ -125,11 +161,13 @@ static void read_here(const struct api *a, struct rpc_request *request, const st
     r->wish = *w;
     r->elsewhere = *elsewhere;
     r->wish.id = of != NULL ? of->id : 0;
+    r->dir = a->config.file->data_dir;
+    if (of != NULL)
+        secrets_visit_resource(replica_cluster(a->config.replica), of, note_secret, &r->set);
     if (uv_queue_work(a->config.loop, &r->work, on_work, on_work_done) == 0)
         return;
     rpc_reply_error(request, ERROR_NOT_ENOUGH_MEMORY, "no thread can be started");
-    free(r->folder);
-    free(r);
+    reading_free(r);
 }
 
 void serve_output(const struct request *r)

@@ -10,6 +10,7 @@
 #include "node/api/build.h"
 #include "node/api/handlers.h"
 #include "node/api/private.h"
+#include "node/api/secrets.h"
 #include "node/api/type_search.h"
 #include "node/relay.h"
 #include "node/replica.h"
@@ -157,28 +158,35 @@ static bool is_described_enough(struct held *h, const char *type)
     return true;
 }
 
-/* Go on even if this copy could not catch up: the change itself tells the caller what is wrong. */
+/* Go on even if this copy could not catch up: the change itself tells the caller what is wrong. But
+ * a mask must not stand for a secret that has been replaced since. */
 static void on_caught_up(uint32_t code, void *data)
 {
     struct held *h = data;
     const struct request *r = &h->request;
     const struct resource *of = cluster_resource_by_name(state_of(r), text_in(r, "name"));
 
-    if (code == 0 && !r->api->closing && of != NULL && type_is_member(of->type) &&
-        !is_described_enough(h, of->type))
+    if (code != 0 && secrets_mask_is_in(r->params)) {
+        rpc_reply_error(r->rpc, code, NULL);
+        held_free(h);
+    } else if (code == 0 && !r->api->closing && of != NULL && type_is_member(of->type) &&
+               !is_described_enough(h, of->type)) {
         type_search(r->api, of->type, search_ms(r), on_found_to_change, h);
-    else
+    } else {
         on_found_to_change(NULL, h);
+    }
 }
 
 /* The budget of a resource with a driver follows from its present properties (default_budget.c), so
- * this copy must have the changes that were made through other nodes. */
+ * this copy must have the changes that were made through other nodes. The same holds for
+ * the secrets that masks stand for. */
 void serve_resource_set(const struct request *r)
 {
     const struct resource *of = cluster_resource_by_name(state_of(r), text_in(r, "name"));
     const struct type *t = of != NULL ? type_find(of->type) : NULL;
 
-    if (cluster_level(state_of(r)) < TYPES_LEVEL || (t != NULL && t->driver == NULL))
+    if (cluster_level(state_of(r)) < TYPES_LEVEL ||
+        (t != NULL && t->driver == NULL && !secrets_mask_is_in(r->params)))
         serve_change(r);
     else
         relay_read(r->api->config.relay, search_ms(r) < CATCH_UP_MS ? search_ms(r) : CATCH_UP_MS,

@@ -1,6 +1,6 @@
 /* Shows clients the fence devices, and the state of each node's fencing. Values that may be secret
  * are masked: nobody can read a password back from the cluster. */
-#include "base/secret.h"
+#include "node/api/secrets.h"
 #include "node/api/views_private.h"
 
 static void view_device(const struct fence_device *d, struct sink *s)
@@ -11,9 +11,8 @@ static void view_device(const struct fence_device *d, struct sink *s)
     sink_kv_map(s, "parameters", d->value_count);
     for (unsigned i = 0; i < d->value_count; i++) {
         const struct fence_value *v = &d->values[i];
-        bool shown = fence_value_is_ours(v->name) || secret_may_show(v->name);
 
-        sink_kv_str(s, v->name, shown ? v->value : SECRET_MASK);
+        sink_kv_str(s, v->name, fence_value_is_secret(v->name) ? value_masked(v->value) : v->value);
     }
 }
 

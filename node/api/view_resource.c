@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "base/bytes.h"
+#include "node/api/secrets.h"
 #include "node/api/views_private.h"
 #include "node/executor.h"
 #include "resources/types/types.h"
@@ -134,24 +135,33 @@ static void view_policy(const struct view *v, const struct resource *r, struct s
 }
 enum { POLICY_PAIRS = 13 };
 
-static void view_properties(const struct resource *r, struct sink *s)
+static void view_private(const struct type *t, const struct property *p, struct sink *s)
+{
+    struct arena a = {0};
+    struct property shown = property_masked(t, p, &a);
+
+    view_property(&shown, false, s);
+    arena_release(&a);
+}
+
+static void view_properties(const struct type *t, const struct resource *r, struct sink *s)
 {
     sink_kv_map(s, "properties", view_common_count(OBJECT_RESOURCE) + r->property_count);
     view_commons(OBJECT_RESOURCE, r, s);
     for (unsigned i = 0; i < r->property_count; i++)
-        view_property(&r->properties[i], false, s);
+        view_private(t, &r->properties[i], s);
 }
 
 /* Write the properties whose new values come into force when the resource is started next, each
  * with the value that the resource runs with now. */
-static void view_pending(const struct resource *r, struct sink *s)
+static void view_pending(const struct type *t, const struct resource *r, struct sink *s)
 {
     sink_kv_map(s, "pending_properties", r->in_force_count);
     for (unsigned i = 0; i < r->in_force_count; i++) {
         const struct property *p = &r->in_force[i];
 
         if (p->type == PROPERTY_DWORD || p->text_len > 0) {
-            view_property(p, false, s);
+            view_private(t, p, s);
             continue;
         }
         sink_str(s, p->name);
@@ -238,8 +248,12 @@ void view_resource_brief(const struct view *v, const struct resource *r, enum vi
     sink_kv_str(s, "obstacle", r->obstacle);
     view_policy(v, r, s);
     if (detail == VIEW_ALL) {
-        view_properties(r, s);
-        view_pending(r, s);
+        struct arena a = {0};
+        const struct type *t = secrets_type_of(v->cluster, r, &a);
+
+        view_properties(t, r, s);
+        view_pending(t, r, s);
+        arena_release(&a);
         view_nodes_without(v, "type_missing_on", r->type, s);
     }
 }

@@ -348,7 +348,7 @@ static const struct method *step_method(const struct value *step, char fault[PAR
 
 static uint32_t build_step(struct whatif *w, const struct value *step, struct sink *s)
 {
-    struct building b = {.api = w->api, .params = step};
+    struct building b = {.api = w->api, .params = step, .rehearses = true};
     const struct method *m = step_method(step, b.fault);
     uint32_t code = m == NULL ? ERROR_INVALID_PARAMETER : method_check(m, step, "method", b.fault);
 
