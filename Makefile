@@ -466,7 +466,7 @@ bench:
 # tests/sim puts in the place of libuv, sockets, disk and clocks.
 SIM_PRODUCT := $(filter-out base/memory.c base/clock.c base/log.c base/reset_mark.c base/dying_mark.c base/forked.c base/heap_copy.c base/aside.c base/log_file.c base/log_line.c base/log_writer.c,$(wildcard base/*.c)) \
     $(call sources,groupmgr) net/msgpack.c net/msgpack_scan.c net/address.c \
-    $(filter-out %/acked.c %/aio.c %/disk_check.c %/segments.c %/room.c %/transport.c %/lent_socket.c %/heap.c %/history.c,$(wildcard consensus/*.c)) \
+    $(filter-out %/acked.c %/aio.c %/disk_check.c %/segments.c %/room.c %/lent_socket.c %/heap.c %/history.c,$(wildcard consensus/*.c)) \
     $(filter-out $(addprefix node/,main.c config.c config_keys.c mark_store.c notify.c hangup.c daemon_supervisor.c own_id.c farewell.c peers_file.c peer_ids.c container.c doubt.c loop_gap.c aio_room.c machine_id.c own_name.c installed.c driver_query.c api/resource_logs.c log_keeper.c),$(call sources,node)) \
     $(addprefix resources/,fence_metadata.c monitor_link.c monitor_orders.c monitor_protocol.c) $(TYPES_DATA) \
     $(addprefix resources/monitor/,host.c lease_expiry.c lease.c life.c self_fencing.c unit.c unit_checks.c unit_budget.c unit_obstacle.c unit_timeout.c watchdog.c)
@@ -474,7 +474,7 @@ SIM_PRODUCT := $(filter-out base/memory.c base/clock.c base/log.c base/reset_mar
 SIM_PRODUCT := $(filter-out node/small_file.c,$(SIM_PRODUCT)) node/own_id.c
 SIM_OBJECTS := $(patsubst %.c,$(BUILD)/sim/%.o,$(SIM_PRODUCT)) \
     $(patsubst %.c,$(BUILD)/%.o,$(wildcard tests/sim/*.c))
-SIM_WRAPPED := cluster_apply consensus_open guard_open guard_close lease_set data_dir_condemn
+SIM_WRAPPED := cluster_apply consensus_open guard_open guard_close transport_open transport_send lease_set data_dir_condemn
 comma := ,
 # Limits that a real cluster reaches after minutes, or with thousands of clients.
 SIM_NAMES := $(BUILD)/sim/include/groupmgr/names.h
@@ -497,6 +497,7 @@ $(BUILD)/sim/groupmgr/state/record.o $(BUILD)/sim/groupmgr/state/session.o: CPPF
 $(BUILD)/sim/groupmgr/rules/rescue.o: CPPFLAGS += -DGROUPS_A_TURN=2
 $(BUILD)/sim/node/executor_looks.o: CPPFLAGS += -DLOOKS_A_TURN=5
 $(BUILD)/sim/consensus/guard_messages.o $(BUILD)/sim/consensus/parts.o: CPPFLAGS += -DPART_BYTES=2000
+$(BUILD)/sim/consensus/pieces.o: CPPFLAGS += -DPIECE_BYTES=700
 $(BUILD)/sim/node/own_id.o $(BUILD)/sim/node/data_dir.o $(BUILD)/sim/node/recovery.o \
     $(BUILD)/tests/sim/folder.o $(BUILD)/tests/sim/wait.o: CPPFLAGS += -DSIM_FOLDER
 SIM_LIMITED := $(BUILD)/sim/groupmgr/state/session.o $(BUILD)/sim/groupmgr/restore.o \

@@ -104,6 +104,7 @@ static void on_turn_end(uv_check_t *handle)
     proposals_tell_refused(c);
     if (c->closing) /* A callback may have closed it. */
         return;
+    transport_on_turn(c->transport);
     if (guard_is_behind(c->guard) || !backlog_is_empty(&c->backlog))
         uv_idle_start(&c->hurry, consensus_on_hurry);
     else if (c->gathering == NULL)
@@ -153,75 +154,6 @@ static void refuse_fatal(const char *message, void *data)
     struct consensus *c = data;
 
     c->callbacks.fatal(message, c->data);
-}
-
-static const char *refuse_peer(uint32_t id, const char *disk, void *data)
-{
-    struct consensus *c = data;
-
-    return c->callbacks.refuse_peer(id, disk, c->data);
-}
-
-static void outlived(const char *message, void *data)
-{
-    const struct consensus *c = data;
-
-    if (c->callbacks.outlived != NULL && !c->closing)
-        c->callbacks.outlived(message, c->data);
-}
-
-static const char *address_of(uint32_t id, const char *known, void *data)
-{
-    const struct consensus *c = data;
-    const char *newer =
-        c->callbacks.address_of != NULL ? c->callbacks.address_of(id, c->data) : NULL;
-
-    return newer != NULL ? newer : known;
-}
-
-static const char *own_mark(void *data)
-{
-    const struct consensus *c = data;
-
-    return c->callbacks.mark != NULL ? c->callbacks.mark(c->data) : NULL;
-}
-
-static const char *refuse_mark(uint32_t id, const char *mark, void *data)
-{
-    const struct consensus *c = data;
-
-    return c->callbacks.refuse_mark != NULL ? c->callbacks.refuse_mark(id, mark, c->data) : NULL;
-}
-
-static struct tls_key *key_for(uint32_t id, void *data)
-{
-    const struct consensus *c = data;
-
-    return c->callbacks.key_for != NULL ? c->callbacks.key_for(id, c->data) : NULL;
-}
-
-static const struct bytes *own_vouchers(void *data)
-{
-    const struct consensus *c = data;
-
-    return c->callbacks.vouchers != NULL ? c->callbacks.vouchers(c->data) : NULL;
-}
-
-static const char *refuse_key(uint32_t id, const struct tls_peer *peer,
-                              const struct value *vouchers, void *data)
-{
-    const struct consensus *c = data;
-
-    if (c->callbacks.refuse_key == NULL)
-        return NULL;
-    return c->callbacks.refuse_key(id, peer, vouchers, c->data);
-}
-
-static uint64_t own_origin(void *data)
-{
-    const struct consensus *c = data;
-
-    return c->callbacks.origin != NULL ? c->callbacks.origin(c->data) : 0;
 }
 
 static void on_reach(raft_id id, raft_term term, raft_index index, void *data)
@@ -307,6 +239,7 @@ static uint32_t open_raft(struct consensus *c, const struct consensus_config *co
         *ret_why = xasprintf("%s: %s", config->dir, raft_strerror(rv));
         return ERROR_OPEN_FAILED;
     }
+    connections_replace_send(c);
     c->guard = guard_open(&c->io, c->acked, refuse_fatal, c);
     guard_ask_room(c->guard, has_room, c);
     guard_set_folder(c->guard, config->dir);
@@ -375,31 +308,10 @@ uint32_t consensus_open(uv_loop_t *loop, const struct consensus_config *config,
     c->io.version = 2;
     state_machine_init(&c->fsm, c);
     heap_bound();
-    struct transport_config transport = {
-        .loop = loop,
-        .cluster = c->cluster,
-        .address = c->address,
-        .disk = c->disk,
-        .id = config->id,
-        .connect_timeout_ms = config->election_ms,
-        .user_timeout_ms = 2 * config->election_ms,
-        .epoch = config->epoch != 0 ? config->epoch : 1,
-        .founders = config->founders,
-        .refuse_peer = refuse_peer,
-        .origin = own_origin,
-        .mark = own_mark,
-        .refuse_mark = refuse_mark,
-        .outlived = outlived,
-        .key_for = key_for,
-        .vouchers = own_vouchers,
-        .refuse_key = refuse_key,
-        .address_of = address_of,
-        .data = c,
-    };
     uint32_t code = open_disk(c, config, ret_why);
     if (code != 0)
         goto free_all;
-    c->transport = transport_open(&transport);
+    c->transport = connections_open(c, config);
     code = open_raft(c, config, ret_why);
     if (code != 0)
         goto free_all;
@@ -653,15 +565,4 @@ bool consensus_is_handing_over(const struct consensus *c)
     /* Do not look at c->transfer: libraft ends the transfer only one turn after there is a leader
      * again. That leader may be this node. */
     return raft_transferee(&c->raft) != 0;
-}
-
-void consensus_accept(struct consensus *c, struct rpc_conn *conn, struct rpc_request *request,
-                      const struct value *params)
-{
-    transport_accept(c->transport, conn, request, params);
-}
-
-void consensus_judge_connections(struct consensus *c)
-{
-    transport_judge(c->transport);
 }

@@ -42,6 +42,8 @@ struct consensus {
     struct acked *acked;
     struct guard *guard;
     struct transport *transport;
+    int (*send_detached)(struct raft_io *io, struct raft_io_send *req,
+                         const struct raft_message *message, raft_io_send_cb cb); /* raft_uv's. */
     struct retention retention;
     struct nudge *nudge;
     struct election_round round;
@@ -161,6 +163,13 @@ bool image_installing(const struct raft_buffer *image, void *consensus);
 bool image_checking(const struct raft_buffer *image, void *consensus);
 /* Do not wait for snapshots under way, since `c` is being closed. */
 void image_cancel(struct consensus *c);
+
+/* -------------------------------------------------------------- connections.c */
+
+struct transport *connections_open(struct consensus *c, const struct consensus_config *config);
+/* Put the transport in the place of raft_uv's send(). Call it before guard_open(), so that the
+ * guard sees each message first. */
+void connections_replace_send(struct consensus *c);
 
 /* ---------------------------------------------------------------- consensus.c */
 

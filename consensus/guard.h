@@ -119,8 +119,8 @@
  *    message still holds it (log.c, refsTryInsert). In both cases the guard ends the process.
  * 26. raft_uv keeps the last three messages for a server that it cannot reach, and their entries
  *    stay in use. libraft's table of entries in use then grows with each later entry (log.c,
- *    refsInit), to the limit of heap.h. Therefore, when raft stops sending entries to a server,
- *    nudge.c sends that server three empty messages, which push the old ones out.
+ *    refsInit), to the limit of heap.h. Therefore no message with entries waits for a server
+ *    that cannot be reached: outbox_thin(), loan_disappoint().
  * 27. A pre-vote is granted or refused with the next term, which has not begun. If the candidate is
  *    a follower again when the answer arrives, it may take that term over
  *    (recv_request_vote_result.c reads a candidate's field in any state), and so depose a working
@@ -176,6 +176,11 @@ void guard_on_send(struct guard *g, void (*sent)(const struct raft_message *mess
                    void *data);
 int guard_send(struct guard *g, struct raft_io_send *req, const struct raft_message *message,
                raft_io_send_cb cb);
+
+/* Give raft a message that has not come through raft_uv. Takes its entries or snapshot. */
+void guard_receive(struct guard *g, struct raft_message *message);
+/* Return whether a snapshot that begins to come could be installed now: see 3, 10 and 28. */
+bool guard_wants_snapshot(const struct guard *g, const struct raft_install_snapshot *head);
 
 /* Keep raft out of the cluster (`held`), or let it take part. While it is held, its messages are
  * not sent, incoming ones are dropped, and no time passes in which it could stand for election. */

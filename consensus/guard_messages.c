@@ -7,6 +7,7 @@
 #include "consensus/guard_private.h"
 #include "consensus/heap.h"
 #include "consensus/parts.h"
+#include "consensus/wire.h"
 
 /* ---------------------------------------------------------------- received */
 
@@ -81,19 +82,6 @@ static void recv_one(struct guard *g, struct raft_io *io, struct raft_message *m
         guard_die(g, "adding entries to the log", RAFT_BUSY); /* See guard.h, 25. */
 }
 
-static void message_free(struct raft_message *message)
-{
-    struct raft_append_entries *a = &message->append_entries;
-
-    if (message->type == RAFT_INSTALL_SNAPSHOT) {
-        raft_configuration_close(&message->install_snapshot.conf);
-        raft_free(message->install_snapshot.data.base);
-    } else if (message->type == RAFT_APPEND_ENTRIES && a->n_entries > 0) {
-        raft_free(a->entries[0].batch); /* All entries of a message share one batch. */
-        raft_free(a->entries);
-    }
-}
-
 /* Remove from a message the entries that a snapshot has replaced in the log: see guard.h, 21. */
 static void skip_compacted(struct guard *g, const struct raft *r, struct raft_message *message)
 {
@@ -116,7 +104,7 @@ static void skip_compacted(struct guard *g, const struct raft *r, struct raft_me
         if (rest.append_entries.entries == NULL)
             guard_die(g, "taking a message apart", RAFT_NOMEM);
     }
-    message_free(message);
+    wire_release(message);
     *message = rest;
 }
 
@@ -226,6 +214,15 @@ static bool can_install(const struct guard *g, const struct raft_install_snapsho
     return g->has_room == NULL || g->has_room(s->data.len, g->room_data);
 }
 
+bool guard_wants_snapshot(const struct guard *g, const struct raft_install_snapshot *head)
+{
+    const struct raft *r = g->io->data;
+
+    /* If this server has just installed that snapshot, the next heartbeat tells the leader so. */
+    return !g->held && !g->taking && head->term >= raft_current_term(r) &&
+           head->last_index != r->trail.snapshot.index && can_install(g, head);
+}
+
 /* Copy a message for a later turn of the loop. Copy its address, too: the address belongs to a
  * connection, which may be gone by that turn. */
 static struct delayed *delayed_new(const struct raft_message *message)
@@ -261,7 +258,7 @@ static void delay_first(struct guard *g, const struct raft_message *message)
 static void drop_early(struct guard *g)
 {
     if (g->early != NULL)
-        message_free(&g->early->message);
+        wire_release(&g->early->message);
     free(g->early);
     g->early = NULL;
 }
@@ -326,7 +323,7 @@ static void take(struct guard *g, struct raft_message *message)
     if (g->held || g->closed != NULL || is_late_pre_vote(io->data, message) ||
         !precedence_admits(&g->longest, io->data, message) ||
         (message->type == RAFT_INSTALL_SNAPSHOT && !can_install(g, &message->install_snapshot))) {
-        message_free(message);
+        wire_release(message);
         return;
     }
     if (message->type == RAFT_INSTALL_SNAPSHOT && g->taking) {
@@ -380,6 +377,11 @@ void guard_recv(struct raft_io *io, struct raft_message *message)
         take(g, message);
 }
 
+void guard_receive(struct guard *g, struct raft_message *message)
+{
+    guard_recv(g->io, message);
+}
+
 void guard_go_on_receiving(struct guard *g)
 {
     struct delayed *d;
@@ -404,7 +406,7 @@ void guard_drop_delayed(struct guard *g)
 
     drop_early(g);
     while ((d = next_delayed(g)) != NULL) {
-        message_free(&d->message);
+        wire_release(&d->message);
         free(d);
     }
 }

@@ -6,7 +6,7 @@
 #include "consensus/founders.h"
 #include "net/msgpack.h"
 
-enum { TEXT_BYTES_MAX = 300 };
+enum { TEXT_BYTES_MAX = 300, WIRE_RPC = 2 };
 
 static uint64_t own_origin(const struct transport_config *c)
 {
@@ -35,7 +35,8 @@ void handshake_write_call(const struct transport_config *c, uint32_t to, struct 
     struct msgpack_sink m;
 
     msgpack_sink_init(&m, out);
-    write_self(c, 5, &m.sink);
+    write_self(c, 6, &m.sink);
+    sink_kv_uint(&m.sink, "wire", WIRE_RPC);
     sink_kv_str(&m.sink, "cluster", c->cluster);
     sink_kv_uint(&m.sink, "epoch", c->epoch);
     sink_kv_str(&m.sink, "address", c->address);
@@ -43,12 +44,19 @@ void handshake_write_call(const struct transport_config *c, uint32_t to, struct 
     sink_kv_uint(&m.sink, "founders", c->founders);
 }
 
-void handshake_write_answer(const struct transport_config *c, struct bytes *out)
+void handshake_write_answer(const struct transport_config *c, const struct value *call,
+                            struct bytes *out)
 {
     struct msgpack_sink m;
 
     msgpack_sink_init(&m, out);
-    write_self(c, 0, &m.sink);
+    write_self(c, 1, &m.sink);
+    sink_kv_uint(&m.sink, "wire", handshake_keeps_rpc(call) ? WIRE_RPC : 1);
+}
+
+bool handshake_keeps_rpc(const struct value *said)
+{
+    return value_number(said, "wire") >= WIRE_RPC;
 }
 
 static const char *mark_fault(const struct transport_config *c, uint32_t id,
@@ -69,6 +77,8 @@ static const char *origin_fault(const struct transport_config *c, const struct v
 const char *handshake_key_fault(const struct transport_config *c, uint32_t id,
                                 const struct tls_peer *peer, const struct value *said)
 {
+    if (peer != NULL && said != NULL && !handshake_keeps_rpc(said))
+        return "over TLS, raft.connect needs `wire: 2`";
     if (c->refuse_key == NULL)
         return NULL;
     return c->refuse_key(id, peer, value_get(said, "vouchers"), c->data);

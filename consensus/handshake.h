@@ -16,7 +16,10 @@ struct handshake_caller {
 };
 
 void handshake_write_call(const struct transport_config *c, uint32_t to, struct bytes *out);
-void handshake_write_answer(const struct transport_config *c, struct bytes *out);
+void handshake_write_answer(const struct transport_config *c, const struct value *call,
+                            struct bytes *out);
+/* Return whether the node that has `said` this call or answer knows wire 2. */
+bool handshake_keeps_rpc(const struct value *said);
 
 /* Judge a call; `peer` is NULL for a plain connection. Returns 0, or an error code with
  * *ret_fault. `caller` is filled as far as the call could be read. */

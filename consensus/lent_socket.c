@@ -1,5 +1,6 @@
 #include "consensus/lent_socket.h"
 
+#include <stdlib.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
 
@@ -26,4 +27,14 @@ void lent_socket_end(struct lent_socket *s)
     if (lent_socket_is_open(s))
         shutdown(s->fd, SHUT_RDWR);
     s->inode = 0;
+}
+
+static void on_closed(uv_handle_t *handle)
+{
+    free(handle);
+}
+
+void lent_socket_discard(uv_stream_t *stream)
+{
+    uv_close((uv_handle_t *)stream, on_closed);
 }

@@ -21,5 +21,7 @@ struct lent_socket lent_socket_of(uv_stream_t *stream);
 bool lent_socket_is_open(const struct lent_socket *s);
 /* Shut the socket down, if it is still open. raft_uv closes it at its next read or write. */
 void lent_socket_end(struct lent_socket *s);
+/* Close and free a detached stream that raft_uv does not get. */
+void lent_socket_discard(uv_stream_t *stream);
 
 #endif

@@ -12,7 +12,6 @@ enum {
     NUDGE_MS = 2,      /* Delay: under load, new entries tell the commit index sooner. */
     ATTEMPTS_MAX = 10, /* After that, wait for the heartbeat. */
     PEERS_MAX = 256,   /* Servers that were members since the process started. */
-    PENDING_MAX = 3,   /* UV__CLIENT_MAX_PENDING of uv_send.c. */
 };
 
 /* The last AppendEntries that libraft sent to a peer. */
@@ -22,7 +21,6 @@ struct told {
     struct raft_append_entries message;
     raft_index last_index; /* Index of the last entry sent, */
     raft_term last_term;   /* and its term. */
-    bool may_wait;         /* The message may still be in raft_uv's queue. */
 };
 
 struct nudge {
@@ -66,7 +64,6 @@ static void on_sent(const struct raft_message *message, void *data)
     struct told *t = told_of(n, message->server_id, message->server_address);
     if (t == NULL)
         return;
-    t->may_wait = true;
     t->message = *a;
     t->message.entries = NULL;
     t->message.n_entries = 0;
@@ -118,30 +115,10 @@ static void on_timer(uv_timer_t *timer)
         uv_timer_start(timer, on_timer, NUDGE_MS, 0);
 }
 
-/* Push the last messages for a peer out of raft_uv's queue, if raft no longer sends to that peer:
- * see guard.h, 26. The new messages are answers of term 0, which each server ignores. */
-static void displace_waiting(struct nudge *n, struct told *t)
-{
-    struct raft_message nothing = {
-        .type = RAFT_APPEND_ENTRIES_RESULT, .server_id = t->id, .server_address = t->address};
-    raft_index match;
-
-    if (!t->may_wait || raft_match_index(n->raft, t->id, &match) == 0)
-        return;
-    t->may_wait = false;
-    for (unsigned i = 0; i < PENDING_MAX; i++) {
-        struct raft_io_send *req = xcalloc(1, sizeof *req);
-        if (guard_send(n->guard, req, &nothing, send_done) != 0)
-            free(req);
-    }
-}
-
 void nudge_on_turn(struct nudge *n)
 {
     raft_index commit = raft_commit_index(n->raft);
 
-    for (unsigned i = 0; i < n->peer_count; i++)
-        displace_waiting(n, &n->peers[i]);
     if (commit == n->commit)
         return;
     n->commit = commit;

@@ -1,17 +1,18 @@
-/* raft's connections, made through net/rpc.h.
+/* Carries raft's messages, on connections of net/rpc.h.
  *
- * libraft's own TCP transport takes only IPv4 literals in the version that
- * Debian 12 has, trusts whoever connects, reads an address of unbounded length,
- * and has no time-outs: after a silent partition it goes on only when TCP's
- * back-off lets it (up to 120 s). Here a connection begins as an RPC connection
- * on the node's one port, with the call
+ * libraft's own TCP transport trusts whoever connects, cannot be encrypted, and has no time-outs:
+ * after a silent partition it goes on only when TCP's back-off lets it (up to 120 s). Here a node
+ * dials each peer that it has something to say to, on the peer's one port, and calls raft.connect
+ * (handshake.h). Each side learns the other's identity, and may refuse it. From then on the
+ * connection carries messages from the caller, in one of two codings:
  *
- *   raft.connect {cluster, id, address, disk, to, epoch, founders, origin, mark}
- *                  ->  {id, disk, origin, mark}
+ *   wire 2   RPC messages (wire.h), plain or in TLS; snapshots go in pieces (pieces.h).
+ *   wire 1   raft_uv's own, for a node that knows no other: the socket is detached and handed to
+ *            raft_uv (loan.h). Plain only.
  *
- * in which each side learns the other's identity and may refuse it; only then
- * is the socket handed to libraft. Host names, IPv6, connect and write time-outs
- * (TCP_USER_TIMEOUT) are those of rpc_dial(). Loop thread only. */
+ * These connections carry nothing else, so a megabyte of entries is never before the renewal of a
+ * lease. Host names, IPv6, connect and write time-outs (TCP_USER_TIMEOUT) are those of rpc_dial().
+ * Loop thread only. */
 #ifndef HOLDFAST_CONSENSUS_TRANSPORT_H
 #define HOLDFAST_CONSENSUS_TRANSPORT_H
 
@@ -38,6 +39,14 @@ struct transport_config {
     uint64_t founders; /* See founders.h; 0: none. */
     unsigned connect_timeout_ms;
     unsigned user_timeout_ms;
+    unsigned retry_ms; /* Pause between two attempts to connect. */
+    /* Take a message that has come by wire 2, as libraft's recv callback does. */
+    void (*receive)(struct raft_message *message, void *data);
+    /* Return whether a snapshot that begins to come should be taken. It has no data yet. */
+    bool (*wants_snapshot)(const struct raft_install_snapshot *head, void *data);
+    /* raft_uv's own send(), for wire 1. */
+    int (*send_detached)(struct raft_io_send *req, const struct raft_message *message,
+                         raft_io_send_cb cb, void *data);
     const char *(*refuse_peer)(uint32_t id, const char *disk, void *data);
     uint64_t (*origin)(void *data); /* See founders.h. NULL: none. */
     /* See consensus_callbacks for these three. NULL: no marks. */
@@ -62,6 +71,15 @@ struct raft_uv_transport *transport_raft(struct transport *t);
 /* Call it after raft has closed the transport. */
 void transport_free(struct transport *t); /* NULL is fine. */
 
+/* Send a message, in the place of raft_uv's send(). It cannot fail, since libraft would end its
+ * step half-way (legacy.c, legacyHandleEvent); the message may be lost. `cb` is called once, later,
+ * and before raft is told that the transport is closed. */
+void transport_send(struct transport *t, struct raft_io_send *req,
+                    const struct raft_message *message, raft_io_send_cb cb);
+/* Call it at the end of every turn of the loop, while raft is open. */
+void transport_on_turn(struct transport *t);
+
+/* See consensus_accept(). */
 void transport_accept(struct transport *t, struct rpc_conn *conn, struct rpc_request *request,
                       const struct value *params);
 /* See consensus_judge_connections(). */

@@ -141,6 +141,11 @@ const struct tls_peer *rpc_conn_tls(const struct rpc_conn *c);
 /* A pointer for the user of the connection; NULL at first. */
 void rpc_conn_set_user(struct rpc_conn *c, void *user);
 void *rpc_conn_user(const struct rpc_conn *c);
+/* Give the connection other handlers and `data`, from the next message on. The former ones hear
+ * nothing more of it, not even closed(). */
+void rpc_conn_hand_over(struct rpc_conn *c, const struct rpc_handlers *handlers, void *data);
+/* Write what is queued now, as far as that needs no waiting: for a last word before rpc_close(). */
+void rpc_flush(struct rpc_conn *c);
 
 /* Call `method` with `params` (one encoded MessagePack object, copied; len 0 sends an empty map).
  * `done` is called exactly once, never from inside this function. On success it gets `code` 0 and

@@ -349,6 +349,12 @@ void rpc_conn_set_user(struct rpc_conn *c, void *user)
     c->user = user;
 }
 
+void rpc_conn_hand_over(struct rpc_conn *c, const struct rpc_handlers *handlers, void *data)
+{
+    c->handlers = handlers;
+    c->data = data;
+}
+
 void *rpc_conn_user(const struct rpc_conn *c)
 {
     return c->user;

@@ -84,6 +84,12 @@ static void out_flush(struct rpc_conn *c)
     rpc_drained(c);
 }
 
+void rpc_flush(struct rpc_conn *c)
+{
+    if (c->state == RPC_OPEN)
+        out_flush(c);
+}
+
 static void turn_end(struct rpc_conn *c)
 {
     /* A reply may have made room for requests that wait in the buffer. */

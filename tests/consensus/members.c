@@ -190,13 +190,14 @@ static void *small_calloc(void *data, size_t count, size_t size)
     return count <= 1024 ? calloc(count, size) : NULL;
 }
 
-/* raft_uv drops messages only when an attempt to connect fails. An attempt has failed when the next
- * one arrives, so the third shows that one has begun and failed since now. */
+/* Messages are dropped when an attempt to connect fails, and the node dials while any wait. */
 static void let_connections_fail(struct node *closed)
 {
+    uv_loop_t *loop = &closed->world->loop;
     unsigned before = closed->calls_while_closed;
+    uint64_t quiet_ms = uv_now(loop) + 2ULL * closed->world->election_ms;
 
-    RUN_UNTIL(closed->world, closed->calls_while_closed >= before + 3);
+    RUN_UNTIL(closed->world, closed->calls_while_closed >= before + 3 || uv_now(loop) > quiet_ms);
 }
 
 /* Entries stay in use until a snapshot is written, and a fast disk takes thousands meanwhile. */

@@ -15,10 +15,16 @@
 #include "base/error.h"
 #include "base/memory.h"
 #include "net/rpc.h"
+#include "net/tls.h"
 
 enum { PATIENCE_MS = 100000 };
 
 /* -------------------------------------------------------------------- servers */
+
+static bool has_key(const struct node *n, const struct tls_peer *peer)
+{
+    return peer != NULL && n->key != NULL && key_id_equal(&peer->key, tls_key_id(n->key));
+}
 
 static void on_request(struct rpc_conn *c, struct rpc_request *r, const char *method,
                        const struct value *params, void *data)
@@ -26,10 +32,15 @@ static void on_request(struct rpc_conn *c, struct rpc_request *r, const char *me
     struct node *n = data;
 
     n->calls_while_closed += n->consensus == NULL;
-    if (n->consensus != NULL && strcmp(method, "raft.connect") == 0)
-        consensus_accept(n->consensus, c, r, params);
-    else
+    if (n->consensus == NULL || strcmp(method, "raft.connect") != 0) {
         rpc_reply_error(r, ERROR_NOT_READY, NULL);
+        return;
+    }
+    const struct node *caller = &n->world->nodes[value_number(params, "id") - 1];
+    n->has_seen_key[caller->id - 1] = has_key(caller, rpc_conn_tls(c));
+    if (n->knows_no_wire || caller->knows_no_wire)
+        ((struct value *)value_get(params, "wire"))->uint = 0;
+    consensus_accept(n->consensus, c, r, params);
 }
 
 static const struct rpc_handlers handlers = {.request = on_request};
@@ -93,6 +104,7 @@ void world_teardown(struct world *w)
             node_close(n);
         rpc_server_close(n->server);
         bytes_release(&n->state);
+        tls_key_drop(n->key);
     }
     uv_timer_stop(&w->guard);
     uv_close((uv_handle_t *)&w->guard, NULL);
@@ -216,7 +228,26 @@ static void on_outlived(const char *message, void *data)
     ((struct node *)data)->outlived++;
 }
 
+static struct tls_key *key_for(uint32_t id, void *data)
+{
+    (void)id;
+    return ((struct node *)data)->key;
+}
+
+static const char *refuse_key(uint32_t id, const struct tls_peer *peer,
+                              const struct value *vouchers, void *data)
+{
+    const struct world *w = ((struct node *)data)->world;
+
+    (void)vouchers;
+    if (w->is_secured && (w->nodes[id - 1].is_evicted || !has_key(&w->nodes[id - 1], peer)))
+        return "that is not its key";
+    return NULL;
+}
+
 static const struct consensus_callbacks callbacks = {
+    .key_for = key_for,
+    .refuse_key = refuse_key,
     .outlived = on_outlived,
     .apply = on_apply,
     .applied = on_applied,
@@ -267,6 +298,15 @@ void node_open(struct node *n)
     uint32_t code = node_try_open(n, &why);
 
     cr_assert_eq(code, 0, "consensus_open: %s", why != NULL ? why : "");
+}
+
+void node_set_key(struct node *n, struct tls_key *key)
+{
+    tls_key_drop(n->key);
+    n->key = key;
+    rpc_server_set_key(n->server, key);
+    for (unsigned i = 0; i < n->world->count; i++)
+        n->world->nodes[i].has_seen_key[n->id - 1] = false;
 }
 
 static void on_closed(void *data)

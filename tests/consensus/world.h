@@ -45,6 +45,10 @@ struct node {
     unsigned outlived;   /* Told that the cluster went on without it. */
     unsigned refusals;   /* Of peers with another disk than theirs. */
     unsigned calls_while_closed;
+    bool knows_no_wire;  /* As a node that has only raft_uv's coding. */
+    struct tls_key *key; /* Owned; NULL: it dials plain. */
+    bool is_evicted;
+    bool has_seen_key[WORLD_NODES_MAX]; /* Called by that node, with its present key. */
     struct ask *when_leading; /* Proposed as "first" in the very turn in which it leads. */
 };
 
@@ -57,6 +61,7 @@ struct world {
     unsigned threshold, trailing, election_ms;
     unsigned first; /* Nodes of the first configuration, the others join; 0: all. */
     unsigned finished;
+    bool is_secured; /* Only the present keys of nodes are taken. */
 };
 
 /* `count` nodes, closed, whose ports are taken; `host` NULL is 127.0.0.1. */
@@ -76,6 +81,7 @@ struct node *world_elect(struct world *w);
 /* As node_open(), but returns what consensus_open() does. */
 uint32_t node_try_open(struct node *n, char **ret_why);
 void node_open(struct node *n);
+void node_set_key(struct node *n, struct tls_key *key); /* Takes `key`. */
 void node_close(struct node *n);
 void node_propose(struct node *n, const char *command, struct ask *ask);
 void node_barrier(struct node *n, struct ask *ask);

@@ -25,6 +25,7 @@ enum feature {
     FEATURE_SILENT,
     FEATURE_OUTCOMES,
     FEATURE_TYPED,
+    FEATURE_WIRED,
     FEATURES
 };
 
@@ -40,7 +41,7 @@ static struct {
     [FEATURE_UNDATED] = {"undated", 300, true},     [FEATURE_PAIR] = {"pair", 100, true},
     [FEATURE_KILLS] = {"kills", 250, true},         [FEATURE_BACKLOG] = {"backlog", 100, true},
     [FEATURE_MOMENTS] = {"moments", 150, true},     [FEATURE_SILENT] = {"silent", 80, true},
-    [FEATURE_TYPED] = {"typed", 300, true},
+    [FEATURE_TYPED] = {"typed", 300, true},         [FEATURE_WIRED] = {"wired", 500, true},
 };
 
 bool feature_switch_on(const char *name)
@@ -129,6 +130,7 @@ void profile_choose(struct profile *s, uint64_t seed)
     s->late = has_feature(seed, FEATURE_LATE);
     s->held = has_feature(seed, FEATURE_HELD);
     s->typed = has_feature(seed, FEATURE_TYPED);
+    s->wired = has_feature(seed, FEATURE_WIRED);
     s->undated = has_feature(seed, FEATURE_UNDATED);
     /* Below that level only a stopped cluster can change it. */
     s->retimed = has_feature(seed, FEATURE_RETIMED) && s->level >= LIFE_FACTS_LEVEL;

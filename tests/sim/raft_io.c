@@ -320,6 +320,16 @@ static void on_tick(void *arg)
     p->tick(p->io);
 }
 
+static void never_accepts(struct raft_uv_transport *t, raft_id id, const char *address,
+                          struct uv_stream_s *stream)
+{
+    (void)t;
+    (void)id;
+    (void)address;
+    (void)stream;
+    abort(); /* No connection is detached here. */
+}
+
 static int io_start(struct raft_io *io, unsigned msecs, raft_io_tick_cb tick, raft_io_recv_cb recv)
 {
     struct port *p = port_of(io);
@@ -327,6 +337,7 @@ static int io_start(struct raft_io *io, unsigned msecs, raft_io_tick_cb tick, ra
     p->tick_ms = msecs;
     p->tick = tick;
     p->recv = recv;
+    p->transport->listen(p->transport, never_accepts);
     p->process->open++;
     plan_tick(p);
     return 0;
@@ -346,6 +357,11 @@ static void io_closed(void *arg)
     p->closed(p->io);
 }
 
+static void transport_closed(struct raft_uv_transport *t)
+{
+    io_closed(t->data);
+}
+
 static void io_close(struct raft_io *io, raft_io_close_cb cb)
 {
     struct port *p = port_of(io);
@@ -354,7 +370,7 @@ static void io_close(struct raft_io *io, raft_io_close_cb cb)
     if (p->next_tick != NULL)
         event_cancel(p->next_tick);
     p->next_tick = NULL;
-    event_at(sim.now_ns + 1, p->process, io_closed, p, NULL);
+    p->transport->close(p->transport, transport_closed);
 }
 
 static raft_time io_time(struct raft_io *io)
@@ -374,7 +390,8 @@ int raft_uv_init(struct raft_io *io, struct uv_loop_s *loop, const char *dir,
 
     (void)loop;
     (void)dir;
-    (void)transport;
+    p->transport = transport;
+    transport->data = p;
     p->io = io;
     p->process = sim.current;
     p->disk = sim.current->machine->disk;
@@ -406,6 +423,7 @@ void raft_uv_close(struct raft_io *io)
     struct port *p = port_of(io);
 
     p->process->port = NULL;
+    p->process->connects = NULL;
     sim_free(p);
 }
 

@@ -1,4 +1,5 @@
-/* raft's messages between machines: lost, repeated, delayed, out of order. With profile.late
+/* raft's messages between machines as letters, unless profile.wired says otherwise (raft_wire.c):
+ * lost, repeated, delayed, out of order. With profile.late
  * those that a cut link or a bad network stops are sent again for as long as a connection
  * has patience, whatever has become of their sender. */
 #include <raft.h>
@@ -157,10 +158,8 @@ static void letter_arrived(void *arg)
     if (p == NULL || p->recv == NULL || p->id != l->to_id || letter_is_refused(l))
         return;
     trace(3, "raft n%u <- n%u %s", l->to, l->from, letter_name(l));
-    if (l->n > 0 || l->message.type == RAFT_INSTALL_SNAPSHOT)
-        sim.current->sent_entries_ns = sim.now_ns;
     letter_open(l, &m);
-    p->recv(p->io, &m);
+    message_arrived(&m);
 }
 
 static void letter_deliver(void *arg);
@@ -227,10 +226,6 @@ int io_send(struct raft_io *io, struct raft_io_send *req, const struct raft_mess
     l->epoch = p->process->connects->epoch;
     l->said_by = p->process->life;
     req->cb = cb;
-    if (m->type == RAFT_APPEND_ENTRIES && moment_on_lead(p->process->machine)) {
-        letter_free(l);
-        return 0; /* The power is gone before the message is. */
-    }
     if (sim.bad_network && rng_chance(&sim.net, sim.profile.duplicate_per_mille))
         post(letter_copy(l));
     post(l);

@@ -90,6 +90,7 @@ static const struct {
     NUMBER(stays),
     NUMBER(ends),
     NUMBER(typed),
+    NUMBER(wired),
 };
 #undef NUMBER
 enum { NUMBERS = sizeof numbers / sizeof numbers[0] };

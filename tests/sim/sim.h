@@ -152,6 +152,7 @@ struct profile {
     /* Per mille: stops at which a resource stays online; lives that end by themselves. */
     unsigned stays, ends;
     unsigned typed; /* 1: nodes say which types they have (installed.c). */
+    unsigned wired; /* 1: raft uses the product's transport (raft_wire.c). */
 };
 
 struct sim {

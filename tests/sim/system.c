@@ -16,7 +16,6 @@
 #include "base/reset_mark.h"
 #include "consensus/aio.h"
 #include "consensus/consensus_private.h"
-#include "consensus/transport.h"
 #include "node/aio_room.h"
 #include "node/api/handlers.h"
 #include "node/api/request.h"
@@ -434,43 +433,6 @@ uint32_t own_name_look(struct config *c, char **ret_why)
 bool notify_is_supervised(void)
 {
     return false;
-}
-
-/* ------------------------------------------------ raft's connections: raft_mail.c */
-
-struct transport *transport_open(const struct transport_config *config)
-{
-    struct transport_config *copy = xcalloc(1, sizeof *copy);
-
-    *copy = *config;
-    return (struct transport *)(sim.current->connects = copy);
-}
-
-struct raft_uv_transport *transport_raft(struct transport *t)
-{
-    (void)t;
-    return NULL;
-}
-
-void transport_free(struct transport *t)
-{
-    free(t);
-    sim.current->connects = NULL;
-}
-
-void transport_accept(struct transport *t, struct rpc_conn *conn, struct rpc_request *request,
-                      const struct value *params)
-{
-    (void)t;
-    (void)conn;
-    (void)request;
-    (void)params;
-    abort();
-}
-
-void transport_judge(struct transport *t)
-{
-    (void)t;
 }
 
 /* ------------------------------------------------- processes of resources: handler.c */

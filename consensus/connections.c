@@ -1,0 +1,154 @@
+/* Joins the transport to raft, and to the callbacks that judge other nodes. */
+#include <stddef.h>
+
+#include "consensus/consensus_private.h"
+#include "consensus/guard.h"
+#include "consensus/transport.h"
+
+static const char *refuse_peer(uint32_t id, const char *disk, void *data)
+{
+    struct consensus *c = data;
+
+    return c->callbacks.refuse_peer(id, disk, c->data);
+}
+
+static void outlived(const char *message, void *data)
+{
+    const struct consensus *c = data;
+
+    if (c->callbacks.outlived != NULL && !c->closing)
+        c->callbacks.outlived(message, c->data);
+}
+
+static const char *address_of(uint32_t id, const char *known, void *data)
+{
+    const struct consensus *c = data;
+    const char *newer =
+        c->callbacks.address_of != NULL ? c->callbacks.address_of(id, c->data) : NULL;
+
+    return newer != NULL ? newer : known;
+}
+
+static const char *own_mark(void *data)
+{
+    const struct consensus *c = data;
+
+    return c->callbacks.mark != NULL ? c->callbacks.mark(c->data) : NULL;
+}
+
+static const char *refuse_mark(uint32_t id, const char *mark, void *data)
+{
+    const struct consensus *c = data;
+
+    return c->callbacks.refuse_mark != NULL ? c->callbacks.refuse_mark(id, mark, c->data) : NULL;
+}
+
+static struct tls_key *key_for(uint32_t id, void *data)
+{
+    const struct consensus *c = data;
+
+    return c->callbacks.key_for != NULL ? c->callbacks.key_for(id, c->data) : NULL;
+}
+
+static const struct bytes *own_vouchers(void *data)
+{
+    const struct consensus *c = data;
+
+    return c->callbacks.vouchers != NULL ? c->callbacks.vouchers(c->data) : NULL;
+}
+
+static const char *refuse_key(uint32_t id, const struct tls_peer *peer,
+                              const struct value *vouchers, void *data)
+{
+    const struct consensus *c = data;
+
+    if (c->callbacks.refuse_key == NULL)
+        return NULL;
+    return c->callbacks.refuse_key(id, peer, vouchers, c->data);
+}
+
+static uint64_t own_origin(void *data)
+{
+    const struct consensus *c = data;
+
+    return c->callbacks.origin != NULL ? c->callbacks.origin(c->data) : 0;
+}
+
+static void receive(struct raft_message *message, void *data)
+{
+    const struct consensus *c = data;
+
+    guard_receive(c->guard, message);
+}
+
+static bool wants_snapshot(const struct raft_install_snapshot *head, void *data)
+{
+    const struct consensus *c = data;
+
+    return guard_wants_snapshot(c->guard, head);
+}
+
+static int send_detached(struct raft_io_send *req, const struct raft_message *message,
+                         raft_io_send_cb cb, void *data)
+{
+    struct consensus *c = data;
+
+    return c->send_detached(&c->io, req, message, cb);
+}
+
+struct transport *connections_open(struct consensus *c, const struct consensus_config *config)
+{
+    struct transport_config transport = {
+        .loop = c->loop,
+        .cluster = c->cluster,
+        .address = c->address,
+        .disk = c->disk,
+        .id = config->id,
+        .connect_timeout_ms = config->election_ms,
+        .user_timeout_ms = 2 * config->election_ms,
+        .retry_ms = config->election_ms / 3,
+        .epoch = config->epoch != 0 ? config->epoch : 1,
+        .founders = config->founders,
+        .receive = receive,
+        .wants_snapshot = wants_snapshot,
+        .send_detached = send_detached,
+        .refuse_peer = refuse_peer,
+        .origin = own_origin,
+        .mark = own_mark,
+        .refuse_mark = refuse_mark,
+        .outlived = outlived,
+        .key_for = key_for,
+        .vouchers = own_vouchers,
+        .refuse_key = refuse_key,
+        .address_of = address_of,
+        .data = c,
+    };
+
+    return transport_open(&transport);
+}
+
+static int io_send(struct raft_io *io, struct raft_io_send *req, const struct raft_message *message,
+                   raft_io_send_cb cb)
+{
+    struct consensus *c = (struct consensus *)(void *)((char *)io - offsetof(struct consensus, io));
+
+    transport_send(c->transport, req, message, cb);
+    return 0;
+}
+
+void connections_replace_send(struct consensus *c)
+{
+    c->send_detached = c->io.send;
+    c->io.send = io_send;
+}
+
+void consensus_accept(struct consensus *c, struct rpc_conn *conn, struct rpc_request *request,
+                      const struct value *params)
+{
+    transport_accept(c->transport, conn, request, params);
+}
+
+void consensus_judge_connections(struct consensus *c)
+{
+    transport_judge(c->transport);
+}

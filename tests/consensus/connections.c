@@ -1,0 +1,190 @@
+/* Real raft on real connections: both wires, keys that change, a snapshot that takes long. */
+#include <criterion/criterion.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "base/memory.h"
+#include "consensus/consensus_private.h"
+#include "consensus/transport_private.h"
+#include "net/tls.h"
+#include "tests/consensus/world.h"
+
+static void setup(struct world *w, unsigned open)
+{
+    world_setup(w, 3, NULL);
+    w->threshold = 8;
+    w->trailing = 2;
+    w->election_ms = 500;
+    for (unsigned i = 0; i < open; i++)
+        node_open(&w->nodes[i]);
+}
+
+static bool all_equal(const struct world *w)
+{
+    return node_equal(&w->nodes[0], &w->nodes[1]) && node_equal(&w->nodes[0], &w->nodes[2]);
+}
+
+static void commit_everywhere(struct world *w)
+{
+    node_commit(world_elect(w), "for all");
+    RUN_UNTIL(w, all_equal(w));
+}
+
+/* Commit commands of `len` bytes until a node that has none of them needs a snapshot. */
+static void outrun(struct world *w, size_t len)
+{
+    struct node *leader = world_elect(w);
+    uint64_t before = consensus_snapshots(leader->consensus);
+    char *command = xcalloc(1, len + 1);
+
+    memset(command, 'x', len);
+    while (consensus_snapshots(leader->consensus) <= before + 2)
+        node_commit(leader, command);
+    free(command);
+}
+
+Test(connections, a_node_may_come_back_with_the_other_wire_and_is_sent_a_snapshot)
+{
+    struct world w;
+    struct node *third = &w.nodes[2];
+
+    setup(&w, 2);
+    for (unsigned life = 0; life < 4; life++) {
+        outrun(&w, 8);
+        third->knows_no_wire = life % 2 == 0;
+        node_open(third);
+        commit_everywhere(&w);
+        cr_assert_geq(third->restores, life == 0 ? 1 : 2);
+        node_close(third);
+    }
+    world_teardown(&w);
+}
+
+/* ----------------------------------------------------------------------- keys */
+
+static void judge_all(struct world *w)
+{
+    for (unsigned i = 0; i < w->count; i++)
+        consensus_judge_connections(w->nodes[i].consensus);
+}
+
+static void make_keys(struct world *w)
+{
+    for (unsigned i = 0; i < w->count; i++) {
+        struct tls_key *key;
+        cr_assert_eq(tls_key_make("node", "test", &key), 0);
+        node_set_key(&w->nodes[i], key);
+    }
+}
+
+/* The leader dials both followers, and each of them the leader. */
+static bool all_have_dialled_with_keys(struct world *w, const struct node *leader)
+{
+    for (unsigned i = 0; i < w->count; i++)
+        if (&w->nodes[i] != leader &&
+            (!w->nodes[i].has_seen_key[leader->id - 1] || !leader->has_seen_key[i]))
+            return false;
+    return true;
+}
+
+static void change_keys_under_load(bool refuses_plain)
+{
+    struct world w;
+
+    setup(&w, 3);
+    commit_everywhere(&w);
+    struct node *leader = world_elect(&w);
+    uint64_t term = consensus_term(leader->consensus);
+    for (unsigned round = 0; round < 2; round++) { /* From plain to TLS, then to new keys. */
+        make_keys(&w);
+        w.is_secured = refuses_plain;
+        judge_all(&w);
+        while (!all_have_dialled_with_keys(&w, leader))
+            node_commit(leader, "meanwhile");
+        commit_everywhere(&w);
+    }
+    cr_assert_eq(consensus_term(world_elect(&w)->consensus), term);
+    world_teardown(&w);
+}
+
+Test(connections, are_dialled_anew_with_a_new_key_and_cost_no_election)
+{
+    change_keys_under_load(false);
+}
+
+Test(connections, that_are_refused_at_once_cost_no_election_either)
+{
+    change_keys_under_load(true);
+}
+
+Test(connections, a_leader_whose_key_is_refused_is_heard_no_more)
+{
+    struct world w;
+
+    setup(&w, 0);
+    make_keys(&w);
+    w.is_secured = true;
+    for (unsigned i = 0; i < w.count; i++)
+        node_open(&w.nodes[i]);
+    commit_everywhere(&w);
+    struct node *evicted = world_elect(&w);
+    struct ask ask = {0};
+    evicted->is_evicted = true;
+    judge_all(&w);
+    node_propose(evicted, "too late", &ask);
+    RUN_UNTIL(&w, ask.finished > 0);
+    cr_assert_neq(ask.code, 0);
+    RUN_UNTIL(&w, world_leader(&w) != NULL && world_leader(&w) != evicted);
+    node_commit(world_leader(&w), "without it");
+    cr_assert_eq(world_leader(&w)->commands, 2);
+    world_teardown(&w);
+}
+
+/* ------------------------------------------------------------------ snapshots */
+
+static unsigned reads;
+static int (*real_get)(struct raft_io *, struct raft_io_snapshot_get *, raft_io_snapshot_get_cb);
+
+static int counted_get(struct raft_io *io, struct raft_io_snapshot_get *req,
+                       raft_io_snapshot_get_cb cb)
+{
+    reads++;
+    return real_get(io, req, cb);
+}
+
+static void forget_closed(void *data)
+{
+    ((struct node *)data)->consensus = NULL;
+}
+
+/* The third node is needed for the majority while its snapshot comes. Each turn of the loop is
+ * slow, and carries at most four pieces. */
+Test(connections, a_snapshot_that_takes_long_is_read_once_and_the_leader_stays)
+{
+    struct world w;
+    struct node *third = &w.nodes[2];
+
+    setup(&w, 2);
+    outrun(&w, 200 << 10);
+    struct node *leader = world_elect(&w);
+    uint64_t term = consensus_term(leader->consensus);
+    node_open(third);
+    const struct assembly *assembly = &third->consensus->transport->assembly;
+    RUN_UNTIL(&w, assembly->from != NULL);
+    struct node *other = &w.nodes[leader == &w.nodes[0] ? 1 : 0];
+    consensus_close(other->consensus, forget_closed, other);
+    real_get = leader->consensus->io.snapshot_get;
+    leader->consensus->io.snapshot_get = counted_get;
+    uint64_t began_ms = uv_now(&w.loop);
+    while (assembly->from != NULL && uv_now(&w.loop) - began_ms < 2 * w.election_ms + 100) {
+        usleep(60000);
+        world_step(&w);
+    }
+    cr_assert_not_null(assembly->from, "the snapshot is still on its way");
+    cr_assert_leq(reads, 1, "only for a rejection from before it began");
+    node_commit(leader, "with the third");
+    RUN_UNTIL(&w, other->consensus == NULL);
+    cr_assert_eq(consensus_term(leader->consensus), term);
+    world_teardown(&w);
+}
