@@ -202,6 +202,11 @@ $(BUILD)/tests/corpus-expression: $(BUILD)/tests/fuzz/expression.o $(BUILD)/test
                                   $(call objects,groupmgr/state/expression.c)
 	@$(if $(V),,echo "  LINK  $@")
 	$(Q)$(CC) $(LDFLAGS) -o $@ $^ $(LIBS_BASE)
+$(BUILD)/tests/corpus-token $(BUILD)/tests/corpus-proof: $(BUILD)/tests/corpus-%: \
+        $(BUILD)/tests/fuzz/%.o $(BUILD)/tests/fuzz/run_corpus.o $(BASE) \
+        $(call objects,$(addprefix net/,token.c proof.c proof_params.c address.c msgpack.c msgpack_scan.c))
+	@$(if $(V),,echo "  LINK  $@")
+	$(Q)$(CC) $(LDFLAGS) -o $@ $^ $(LIBS_CLIENT) $(LIBS_TLS) $(LIBS_BASE)
 
 .PHONY: test tests-build
 tests-build: build faults-build $(UNITS) $(addprefix $(BUILD)/tests/corpus-,$(CORPORA)) $(BUILD)/tests/play-scenarios \
