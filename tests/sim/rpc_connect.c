@@ -90,6 +90,8 @@ static void dial_ended(void *arg)
         return;
     }
     d->owner->open--;
+    if (d->conn != NULL) /* Only a connection that was handed out reports its end. */
+        d->conn->handlers = d->options.handlers;
     d->done(d->conn, d->code, d->options.data);
 }
 
@@ -105,7 +107,7 @@ static void connect_ends(struct rpc_dial *d, struct rpc_server *s)
 {
     struct rpc_conn *there = conn_new(s->owner, s->handlers, s->data, d->options.user_timeout_ms);
 
-    d->conn = conn_new(d->owner, d->options.handlers, d->options.data, d->options.user_timeout_ms);
+    d->conn = conn_new(d->owner, NULL, d->options.data, d->options.user_timeout_ms);
     d->conn->other = there;
     there->other = d->conn;
     d->conn->is_local = there->is_local = d->address.is_unix;
