@@ -13,6 +13,7 @@
 #include "groupmgr/rules/quarantine.h"
 #include "groupmgr/rules/queue.h"
 #include "groupmgr/rules/rescue.h"
+#include "groupmgr/state/authorship.h"
 #include "groupmgr/state/digest.h"
 #include "groupmgr/state/event.h"
 #include "groupmgr/state/record.h"
@@ -177,11 +178,13 @@ static void dispatch(struct cluster *c, const struct command *cmd, struct reply 
     reply->code = author_check(c, cmd, reply);
     if (reply->code != 0)
         return;
+    c->by = authorship_of(c, cmd);
     if (cmd->kind >= COMMAND_TICK && cmd->kind < COMMAND_KIND_END && handlers[cmd->kind] != NULL)
         reply->code = handlers[cmd->kind](c, cmd, reply);
     else
         reply->code = refuse(reply, ERROR_INVALID_PARAMETER, "command %u", (unsigned)cmd->kind);
     settle_all(c);
+    c->by = NULL;
 }
 
 /* A repeat of a call gets the first reply, whatever rights its author has gained or lost since. So
@@ -222,6 +225,7 @@ void cluster_apply(struct cluster *c, uint64_t stamp_ms, const struct command *c
                    struct reply *ret)
 {
     events_absorb(&c->events);
+    authorships_sweep(c);
     c->index++;
     c->command = COMMAND_TICK;
     time_follow(c, stamp_ms);

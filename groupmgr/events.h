@@ -21,6 +21,9 @@ struct event {
     char *text;         /* Details, such as a handler's words; may be NULL. */
     struct candidate *candidates; /* Candidates of a placement; else NULL. */
     unsigned candidate_count;
+    /* The author of the command. If the command is the cluster's own and carries on a client's
+     * operation or drain, the author of that. NULL: the cluster, or below ACCESS_LEVEL. */
+    const struct authorship *by;
 };
 
 /* Get the name of `e->from` or `e->to`; "?" if the object has no states. */

@@ -11,6 +11,7 @@
 #include <stdint.h>
 
 #include "base/text.h" /* NAME_BYTES_MAX: of a node, group, resource or type, in UTF-8. */
+#include "groupmgr/access.h"
 #include "groupmgr/names.h"
 
 /* --------------------------------------------------------------------- why */
@@ -21,6 +22,18 @@ struct why {
     uint64_t stamp_ms;
     enum command_kind command; /* COMMAND_TICK also if a timer led to it. */
     enum cause cause;
+};
+
+/* A client's command and its author, as the author was named then. */
+struct authorship {
+    uint64_t index;
+    uint64_t stamp_ms;
+    enum command_kind command;
+    enum author_kind kind;
+    uint32_t node;       /* The node that was called. */
+    const char *name;    /* By author_name(). */
+    const char *address; /* NULL: the Unix socket. */
+    uint8_t key[8];      /* The beginning of the author's key; all zero: none. */
 };
 
 /* A node that was considered in a placement. */
@@ -150,6 +163,8 @@ struct node {
     bool disk_low;  /* The node's disk has no room for the log. */
     bool witness;   /* The node votes and never owns a group. */
     struct why why; /* Reason for its state. */
+    /* The last client that paused, resumed, fenced, added or replaced it; NULL: not known. */
+    const struct authorship *asked;
     /* Pause and drain; they stay while the node is down. */
     bool paused;
     enum drain_status drain;
@@ -205,6 +220,7 @@ struct operation {
     bool was_persistent_online; /* The group's persistent_online before the call. */
     uint8_t *instructions;      /* Property list, 16-bit layout; NULL if none. */
     size_t instructions_len;
+    const struct authorship *by; /* The client whose command led to it; NULL: none. */
 };
 
 #define GROUP_TURN_ONLY UINT32_MAX
@@ -222,6 +238,7 @@ struct group {
     struct why why;             /* Reason for its state. */
     struct placement placement; /* Decision that gave it its owner. */
     struct placement nowhere;   /* The decision that no node could take it; why.index 0: none. */
+    const struct authorship *asked; /* `by` of the last operation that had one; NULL: none. */
     uint32_t *preferred;        /* Node ids in order. */
     unsigned preferred_count;
     struct resource **resources; /* In order of creation. */

@@ -3,6 +3,7 @@
 
 #include "groupmgr/check.h"
 #include "groupmgr/state/access_list.h"
+#include "groupmgr/state/authorship.h"
 #include "groupmgr/state/candidates.h"
 #include "groupmgr/state/common_property.h"
 #include "groupmgr/state/departed.h"
@@ -67,6 +68,7 @@ static bool event_read(struct cluster *c, const struct value *v)
     e.code = read_u32(&r, "code");
     e.text = (char *)read_str(&r, "text");
     e.candidate_count = candidates_read(&r, &e.candidates);
+    e.by = authorship_read(c, &r, "by");
     if (!fields_end(&r) || e.object == 0 || e.name == NULL) {
         free(e.candidates);
         return false;

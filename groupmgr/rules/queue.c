@@ -73,6 +73,7 @@ static bool queue_begin(struct cluster *c, struct group_record *g, const struct 
 {
     struct operation waited = g->group.operation;
     struct operation *op = &g->group.operation;
+    const struct authorship *asked = g->group.asked;
     enum cause cause = waited.cause;
 
     queue_unlink(g);
@@ -90,6 +91,8 @@ static bool queue_begin(struct cluster *c, struct group_record *g, const struct 
     op->was_persistent_online = waited.was_persistent_online;
     op->instructions = waited.instructions;
     op->instructions_len = waited.instructions_len;
+    op->by = waited.by;
+    g->group.asked = asked; /* The command that has made room did not ask for this operation. */
     if (cause == CAUSE_REQUESTED_ONLINE && d->host == g->owner)
         g->group.default_owner = g->group.owner;
     return true;

@@ -11,6 +11,7 @@
 #include "groupmgr/rules/queue.h"
 #include "groupmgr/rules/terminate_budget.h"
 #include "groupmgr/rules/wanted_state.h"
+#include "groupmgr/state/authorship.h"
 #include "groupmgr/state/digest.h"
 #include "groupmgr/state/level.h"
 #include "groupmgr/state/predicates.h"
@@ -64,6 +65,9 @@ void operation_begin(struct cluster *c, struct group_record *g, enum operation_k
     g->group.operation.was_persistent_online = g->group.persistent_online;
     g->group.operation.since_ms = c->now_ms;
     g->group.operation.cause = cause;
+    g->group.operation.by = cause == CAUSE_DRAIN ? drain_author(g->owner) : c->by;
+    if (g->group.operation.by != NULL)
+        g->group.asked = g->group.operation.by;
     group_touch(c, g, cause);
 }
 

@@ -2,6 +2,7 @@
 #include <stdlib.h>
 
 #include "groupmgr/state/access_list.h"
+#include "groupmgr/state/authorship.h"
 #include "groupmgr/state/common_property.h"
 #include "groupmgr/state/event.h"
 #include "groupmgr/state/fence_device.h"
@@ -31,6 +32,7 @@ void cluster_free(struct cluster *c)
     fence_devices_release(c);
     descriptions_release(c);
     access_release(c);
+    authorships_release(c);
     free(c->name);
     commons_release(OBJECT_CLUSTER, &c->settings);
     free(c);

@@ -56,6 +56,8 @@ void event_record(struct cluster *c, const struct event *e)
     copy->index = c->index;
     copy->stamp_ms = c->now_ms;
     copy->command = c->command;
+    if (c->by != NULL)
+        copy->by = c->by;
     copy->text = e->text != NULL ? arena_strndup(&log->words, e->text, strlen(e->text)) : NULL;
     copy->candidates = candidates_copy(e->candidates, e->candidate_count);
     log->total++;

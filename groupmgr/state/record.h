@@ -64,6 +64,8 @@ struct group_record {
     struct queue_link queue;
     uint64_t shown_operation; /* Operation that still needs an event for its end; 0: none. */
     uint32_t ended_code;      /* Code of the operation that ended, until an event reports it. */
+    const struct authorship *ended_by; /* `by` of the operation that ended, */
+    uint64_t ended_index;              /* valid only while this command is applied. */
     struct node_record *owner;
     unsigned owner_slot; /* Position in owner->groups. */
     struct timer rescue, start, failback;
@@ -207,6 +209,9 @@ struct cluster {
     uint64_t descriptions_digest;
 
     struct access_lists access;
+    const struct authorship *by; /* Of the command being applied; NULL between commands. */
+    struct authorship_record *authorships; /* authorship.h */
+    unsigned new_authorships;              /* Made since the last sweep. */
 
     struct affinity_class *apart, *together; /* account.h */
     struct quantity *quantities;

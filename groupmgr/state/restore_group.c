@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "groupmgr/state/authorship.h"
 #include "groupmgr/state/candidates.h"
 #include "groupmgr/state/common_property.h"
 #include "groupmgr/state/fields.h"
@@ -14,7 +15,8 @@
 
 /* ----------------------------------------------------------------- groups */
 
-static void operation_read(struct field_reader *group, const char *key, struct operation *op)
+static void operation_read(struct cluster *c, struct field_reader *group, const char *key,
+                           struct operation *op)
 {
     const struct value *v = read_object(group, key);
     const uint8_t *instructions;
@@ -43,6 +45,7 @@ static void operation_read(struct field_reader *group, const char *key, struct o
         op->instructions = xmalloc(op->instructions_len);
         memcpy(op->instructions, instructions, op->instructions_len);
     }
+    op->by = authorship_read(c, &r, "by");
     group->bad |= !fields_end(&r) || op->kind == OPERATION_NONE;
 }
 
@@ -103,14 +106,15 @@ bool group_read(struct cluster *c, const struct value *v)
     group = &g->group;
     group->token = read_uint(&r, "token", UINT64_MAX);
     group->persistent_online = read_bool(&r, "persistent_online");
-    operation_read(&r, "operation", &group->operation);
-    operation_read(&r, "next", &group->next);
+    operation_read(c, &r, "operation", &group->operation);
+    operation_read(c, &r, "next", &group->next);
     if (group->operation.queued)
         queue_link(c, g);
     g->shown_operation = group->operation.id;
     group->state = (enum group_state)read_uint(&r, "state", GROUP_PENDING);
     group->since_ms = read_uint(&r, "since_ms", UINT64_MAX);
     why_read(&r, "why", &group->why);
+    group->asked = authorship_read(c, &r, "asked");
     placement_read(&r, "placement", true, &group->placement);
     placement_read(&r, "nowhere", false, &group->nowhere);
     placement_read(&r, "planned", true, &g->planned);

@@ -1,6 +1,7 @@
 #include "groupmgr/state/restore_node.h"
 
 #include "groupmgr/state/affinity.h"
+#include "groupmgr/state/authorship.h"
 #include "groupmgr/state/candidates.h"
 #include "groupmgr/state/capacity.h"
 #include "groupmgr/state/common_property.h"
@@ -112,6 +113,7 @@ bool node_read(struct cluster *c, const struct value *v)
     n->node.level_min = read_u32(&r, "level_min");
     n->node.level_max = read_u32(&r, "level_max");
     why_read(&r, "why", &n->node.why);
+    n->node.asked = authorship_read(c, &r, "asked");
     n->node.paused = read_bool(&r, "paused");
     n->node.drain = (enum drain_status)read_uint(&r, "drain", DRAIN_FAILED);
     n->node.drain_flags = read_u32(&r, "drain_flags");

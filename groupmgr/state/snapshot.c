@@ -1,6 +1,7 @@
 /* Writes the state as a tree, which restore.c reads. Digests are made of the same
  * parts, so every part of the state must be written here. */
 #include "groupmgr/state/snapshot.h"
+#include "groupmgr/state/authorship.h"
 
 #include "groupmgr/state/access_list.h"
 #include "groupmgr/state/candidates.h"
@@ -84,6 +85,7 @@ static void node_fields(const void *object, struct field_writer *w)
     field_uint(w, "level_min", n->level_min);
     field_uint(w, "level_max", n->level_max);
     why_write(w, "why", &n->why);
+    authorship_write(w, "asked", n->asked);
     field_bool(w, "paused", n->paused);
     field_uint(w, "drain", (uint64_t)n->drain);
     field_uint(w, "drain_flags", n->drain_flags);
@@ -147,6 +149,7 @@ static void operation_fields(const void *object, struct field_writer *w)
     field_uint(w, "code", op->code);
     field_bool(w, "was_persistent_online", op->was_persistent_online);
     field_bin(w, "instructions", op->instructions, op->instructions_len);
+    authorship_write(w, "by", op->by);
 }
 
 static void placement_fields(const void *object, struct field_writer *w)
@@ -176,6 +179,7 @@ static void group_fields(const void *object, struct field_writer *w)
     field_uint(w, "state", (uint64_t)g->state);
     field_uint(w, "since_ms", g->since_ms);
     why_write(w, "why", &g->why);
+    authorship_write(w, "asked", g->asked);
     if (field_object(w, "placement", g->placement.chosen != 0))
         fields_write(&g->placement, placement_fields, w->s);
     if (field_object(w, "nowhere", g->nowhere.why.index != 0))
@@ -303,6 +307,7 @@ static void event_fields(const void *object, struct field_writer *w)
     field_uint(w, "code", e->code);
     field_str(w, "text", e->text);
     candidates_write(w, e->candidates, e->candidate_count);
+    authorship_write(w, "by", e->by);
 }
 
 void event_write(const struct event *e, struct sink *s)

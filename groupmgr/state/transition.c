@@ -2,6 +2,7 @@
 
 #include <stdlib.h>
 
+#include "groupmgr/state/authorship.h"
 #include "groupmgr/state/decision.h"
 #include "groupmgr/state/digest.h"
 #include "groupmgr/state/event.h"
@@ -17,6 +18,24 @@ struct why why_now(const struct cluster *c, enum cause cause)
 }
 
 /* ------------------------------------------------------------------ nodes */
+
+static bool is_node_request(const struct cluster *c, enum cause cause)
+{
+    return cause == CAUSE_PAUSED || cause == CAUSE_RESUMED || cause == CAUSE_JOINED ||
+           cause == CAUSE_EVICTED || cause == CAUSE_FENCING_BEGUN ||
+           cause == CAUSE_FENCING_CONFIRMED ||
+           (cause == CAUSE_DRAIN && c->command == COMMAND_NODE_PAUSE);
+}
+
+static void node_event_record(struct cluster *c, struct node_record *n, struct event *e)
+{
+    if (c->by != NULL && is_node_request(c, e->cause))
+        n->node.asked = c->by;
+    if (e->cause == CAUSE_DRAIN_COMPLETED || e->cause == CAUSE_DRAIN_FAILED)
+        e->by = drain_author(n);
+    digest_touch(c, &n->tracked);
+    event_record(c, e);
+}
 
 void node_enter(struct cluster *c, struct node_record *n, enum node_state next, enum cause cause)
 {
@@ -35,8 +54,7 @@ void node_enter(struct cluster *c, struct node_record *n, enum node_state next, 
     n->node.why = why_now(c, cause);
     if (next == NODE_DOWN)
         log_lag_forget(n);
-    digest_touch(c, &n->tracked);
-    event_record(c, &e);
+    node_event_record(c, n, &e);
     if (next == NODE_UP) /* An operation may wait for this node. */
         queue_wake(c);
 }
@@ -52,8 +70,7 @@ void node_note(struct cluster *c, struct node_record *n, enum cause cause, const
                       .cause = cause,
                       .text = (char *)(uintptr_t)text};
 
-    digest_touch(c, &n->tracked);
-    event_record(c, &e);
+    node_event_record(c, n, &e);
 }
 
 /* -------------------------------------------------------------- resources */
@@ -105,6 +122,19 @@ static uint32_t event_about(const struct group_record *g, enum cause cause)
                : 0;
 }
 
+/* Get the author of the running operation of `g`, if a change with this cause is a step of that
+ * operation. A failure, or the loss of a node, is nobody's step. */
+static const struct authorship *step_author(const struct group *g, enum cause cause)
+{
+    const struct operation *op = &g->operation;
+
+    return op->by != NULL && !op->queued && !op->cancelled &&
+                   (cause == op->cause || cause == CAUSE_REPORTED ||
+                    cause == CAUSE_OPERATION_ENDED || cause == CAUSE_RETURNED)
+               ? op->by
+               : NULL;
+}
+
 static void resource_event(struct cluster *c, const struct resource_record *r,
                            enum resource_state from, enum cause cause)
 {
@@ -116,7 +146,8 @@ static void resource_event(struct cluster *c, const struct resource_record *r,
                       .from = from,
                       .to = res->state,
                       .cause = cause,
-                      .about = event_about(group_record(res->group), cause)};
+                      .about = event_about(group_record(res->group), cause),
+                      .by = step_author(res->group, cause)};
 
     if (!resource_is_pending(r)) { /* Tell how the start or stop ended, or why it failed. */
         e.code = res->status_code;
@@ -248,7 +279,8 @@ static struct event group_event(const struct group_record *g, enum group_state f
                           .to = g->group.state,
                           .cause = cause,
                           .about = event_about(g, cause),
-                          .operation = operation_runs(op) ? op->id : 0};
+                          .operation = operation_runs(op) ? op->id : 0,
+                          .by = step_author(&g->group, cause)};
 }
 
 void group_note_owner(struct cluster *c, struct group_record *g, enum cause cause, const char *text)
@@ -305,6 +337,8 @@ void group_note_operation(struct cluster *c, struct group_record *g, const struc
     assert(op->kind != OPERATION_NONE && op->id != 0);
     digest_touch(c, &g->tracked);
     e.operation = op->id;
+    if (cause == op->wait || cause == CAUSE_OPERATION_ENDED)
+        e.by = op->by;
     e.code = code;
     event_record(c, &e);
 }
@@ -335,6 +369,7 @@ void group_update_state(struct cluster *c, struct group_record *g)
     if (id == 0 && g->shown_operation != 0) {
         e.operation = g->shown_operation;
         e.code = g->ended_code;
+        e.by = g->ended_index == c->index && e.code == 0 ? g->ended_by : NULL;
     }
     event_record(c, &e);
     assert(id == 0 || g->shown_operation == 0 || g->shown_operation == id);
@@ -354,6 +389,8 @@ void operation_clear(struct group_record *g)
     if (g->group.operation.queued)
         queue_unlink(g);
     assert(g->queue.next == NULL);
+    g->ended_by = g->group.operation.by;
+    g->ended_index = g->cluster->index;
     free(g->group.operation.instructions);
     memset(&g->group.operation, 0, sizeof g->group.operation);
 }

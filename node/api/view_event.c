@@ -1,7 +1,32 @@
 /* Events, as the API shows them. */
+#include <string.h>
+
 #include "node/api/views_private.h"
 
-enum { EVENT_PAIRS = 14 };
+enum { EVENT_PAIRS = 15 };
+
+void view_authorship(const struct view *v, const char *key, const struct authorship *by,
+                     struct sink *s)
+{
+    struct key_id id = {0};
+
+    sink_str(s, key);
+    if (by == NULL) {
+        sink_nil(s);
+        return;
+    }
+    memcpy(id.bytes, by->key, sizeof by->key);
+    struct key_id_text brief = key_id_brief(&id);
+    sink_map(s, 8);
+    sink_kv_str(s, "name", by->name);
+    sink_kv_str(s, "kind", author_kind_name(by->kind));
+    sink_kv_str(s, "key", key_id_is_none(&id) ? NULL : brief.text);
+    sink_kv_str(s, "address", by->address);
+    sink_kv_str(s, "node", view_node_name(v, by->node));
+    sink_kv_uint(s, "index", by->index);
+    sink_kv_uint(s, "stamp_ms", by->stamp_ms);
+    sink_kv_str(s, "command", command_kind_name(by->command));
+}
 
 static const char *event_cause_text(const struct view *v, const struct event *e,
                                     const char *entered, struct phrase *ret)
@@ -54,6 +79,7 @@ static void write_event(const struct view *v, const struct event *e, struct sink
     sink_kv_uint(s, "code", e->code);
     sink_kv_str(s, "text", e->text);
     sink_kv_bool(s, "may_still_run", is_unconfirmed(v, e));
+    view_authorship(v, "by", e->by, s);
 }
 
 void view_event(const struct view *v, const struct event *e, bool candidates, struct sink *s)

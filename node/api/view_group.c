@@ -15,7 +15,7 @@ static const struct bit_name status_names[] = {
 
 /* ----------------------------------------------------------------- operations */
 
-enum { OPERATION_PAIRS = 14 };
+enum { OPERATION_PAIRS = 15 };
 
 /* Write `op`: the operation of `g`, or the next one, which waits until the first has ended. */
 static void write_operation(const struct view *v, const struct group *g, const struct operation *op,
@@ -40,6 +40,7 @@ static void write_operation(const struct view *v, const struct group *g, const s
     sink_kv_str(s, "wait_text", op->queued ? cause_text(op->wait, NULL, &phrase) : NULL);
     sink_kv_bool(s, "returning", op->returning);
     sink_kv_bool(s, "cancelled", op->cancelled);
+    view_authorship(v, "by", op->by, s);
 }
 
 static void view_operation_of(const struct view *v, const struct group *g, const char *key,

@@ -261,6 +261,19 @@ static void view_refused_by(const struct view *v, struct sink *s)
     }
 }
 
+/* Show whether the cluster is secured. If it is open, show where other machines reach this node. */
+static void view_security(const struct view *v, struct sink *s)
+{
+    bool secured = cluster_is_secured(v->cluster);
+    const struct address *listen = v->config != NULL ? &v->config->listen : NULL;
+    bool reachable = listen != NULL && listen->port != 0 && !address_is_loopback(listen);
+    char text[300];
+
+    sink_kv_bool(s, "secured", secured);
+    sink_kv_str(s, "open_at",
+                !secured && reachable ? address_format(listen, text, sizeof text) : NULL);
+}
+
 void view_status(const struct view *v, struct sink *s)
 {
     uint32_t leader = consensus_leader(v->consensus);
@@ -269,8 +282,9 @@ void view_status(const struct view *v, struct sink *s)
     bool lacking = space_is_lacking(v->cluster, v->consensus, text, sizeof text);
 
     view_count_voters(v, 0, &voters, &voters_up);
-    sink_map(s, 18);
+    sink_map(s, 20);
     view_level(v, s);
+    view_security(v, s);
     view_refused_by(v, s);
     view_copy(v, s);
     view_maintenance(v, s);
@@ -387,7 +401,8 @@ static void view_failures(const struct view *v, const struct group *g, struct si
 void view_why_group(const struct view *v, const struct group *g, const struct resource *r,
                     struct sink *s)
 {
-    why_begin(v, r == NULL ? "group" : "resource", 5, s);
+    why_begin(v, r == NULL ? "group" : "resource", 6, s);
+    view_authorship(v, "asked", g->asked, s);
     view_failures(v, g, s);
     /* The node that the group had to leave because it was declared down, and why it lost its
      * lease. */
@@ -410,7 +425,8 @@ void view_why_node(const struct view *v, const struct node *n, struct sink *s)
     const struct group *g;
     uint32_t count = 0;
 
-    why_begin(v, "node", 2, s);
+    why_begin(v, "node", 3, s);
+    view_authorship(v, "asked", n->asked, s);
     sink_str(s, "node");
     view_node(v, n, s);
     for (g = cluster_next_group(v->cluster, NULL); g != NULL; g = cluster_next_group(v->cluster, g))

@@ -79,4 +79,8 @@ void view_bits(const char *key, uint32_t bits, const struct bit_name *names, uns
  * waits for fencing, or for a TerminateBudget. */
 bool view_resource_may_still_run(const struct view *v, const struct resource *r);
 
+/* Write who gave a command, or nil. */
+void view_authorship(const struct view *v, const char *key, const struct authorship *by,
+                     struct sink *s);
+
 #endif
