@@ -99,6 +99,12 @@ void candidates_of_kind(const struct candidates *c, enum word_kind kind)
     case WORD_OPERATION:
         take_operations(c);
         break;
+    case WORD_ACCESS:
+        take_each(c, value_get_array(ask(c, "access.list", NULL), "entries"), "name");
+        break;
+    case WORD_INVITATION:
+        take_each(c, ask(c, "invitation.list", NULL), "id");
+        break;
     case WORD_ANYTHING:
         candidates_of_kind(c, WORD_GROUP);
         candidates_of_kind(c, WORD_NODE);

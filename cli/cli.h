@@ -51,6 +51,8 @@ enum word_kind {
     WORD_NEW_RESOURCE, /* GROUP/NAME. */
     WORD_OPERATION,    /* The number of an operation. */
     WORD_ANYTHING,     /* A group, a node or a resource. */
+    WORD_ACCESS,       /* A user, uid:N, gid:N or subject:NAME. */
+    WORD_INVITATION,   /* The id of an invitation. */
 };
 
 enum option_id {
@@ -98,6 +100,11 @@ enum option_id {
     OPTION_REPLACE,
     OPTION_NO_START,
     OPTION_LEVEL,
+    OPTION_READ,
+    OPTION_FULL,
+    OPTION_INVITATIONS,
+    OPTION_CHECK,
+    OPTION_OFF,
     OPTION_YES,
     OPTION_LINES,
     OPTION_WATCHDOG,
@@ -295,6 +302,13 @@ int run_fence_test(struct cli *cli);
 int run_fence_test_watchdog(struct cli *cli); /* For fence test --watchdog. */
 int run_fence_node(struct cli *cli);
 int run_fence_confirm(struct cli *cli);
+int run_access_list(struct cli *cli);
+int run_access_grant(struct cli *cli);
+int run_access_deny(struct cli *cli);
+int run_access_remove(struct cli *cli);
+int run_access_revoke(struct cli *cli);
+int run_cluster_secure(struct cli *cli);
+int run_whoami(struct cli *cli);
 int run_type_list(struct cli *cli);
 int run_type_show(struct cli *cli);
 int run_events(struct cli *cli);

@@ -79,6 +79,13 @@ const struct option_spec option_specs[OPTION_COUNT] = {
                          WORD_NONE, false},
     [OPTION_HORIZON] = {"horizon", "TIME", "simulate so long: 90, 2h (default 600s)", WORD_NONE,
                         false},
+    [OPTION_READ] = {"read", NULL, "may read, not change (the default)", WORD_NONE, false},
+    [OPTION_FULL] = {"full", NULL, "may do everything, also run commands as root on all nodes",
+                     WORD_NONE, false},
+    [OPTION_INVITATIONS] = {"invitations", NULL, "the invitations instead", WORD_NONE, false},
+    [OPTION_CHECK] = {"check", NULL, "change nothing: list who would be refused", WORD_NONE, false},
+    [OPTION_OFF] = {"off", NULL, "open the cluster again; only as root on a node", WORD_NONE,
+                    false},
     [OPTION_YES] = {"yes", NULL, "do not ask", WORD_NONE, false},
     [OPTION_LINES] = {"lines", "N", "the last N lines (default 20)", WORD_NONE, false},
     [OPTION_WATCHDOG] = {"watchdog", NULL,
@@ -204,6 +211,19 @@ static const char level_notes[] =
     "  holdfast fence level n1 1 ipmi-a\n"
     "  holdfast fence level n1 2 pdu-left:7,pdu-right:7\n";
 
+static const char access_notes[] =
+    "NAME is a user (`holdfast user invite` makes one), uid:1000 or gid:27 for accounts on a "
+    "node's\n"
+    "own socket, or subject:CN=ops for a certificate of the company's authority. A denial wins "
+    "over\n"
+    "every grant, also through a group, until `access remove`. Root on a node is never refused.\n";
+
+static const char secure_notes[] =
+    "In an open cluster, whoever reaches a node's port may do everything. A secured cluster "
+    "serves\n"
+    "only the nodes and users that it lists, and root on a node. Services keep running.\n"
+    "  holdfast cluster secure --check\n";
+
 static const char follow_notes[] =
     "With --follow and --json each event is one line of JSON. --since takes a time like `replay`.\n"
     "  holdfast events --since -10m\n";
@@ -222,6 +242,8 @@ const struct command commands[] = {
      OPTION_BIT(NAME) | OPTION_BIT(ADDRESS) | OPTION_BIT(DATA) | OPTION_BIT(CONFIG) |
          OPTION_BIT(NO_START),
      0, found_notes, run_cluster_create},
+    {"cluster", "secure", "refuse every caller that has not been given access", WORD_NONE,
+     REST_NONE, OPTION_BIT(CHECK) | OPTION_BIT(OFF), 0, secure_notes, run_cluster_secure},
     {"cluster", "recover", "go on without a majority that is lost for good", WORD_NONE, REST_NONE,
      OPTION_BIT(YES) | OPTION_BIT(FORCE), 0, recover_notes, run_cluster_recover},
 
@@ -345,6 +367,20 @@ const struct command commands[] = {
      NULL, run_fence_node},
     {"fence", "confirm", "say that a node is off, having seen it", WORD_NODE, REST_NONE, 0, 0, NULL,
      run_fence_confirm},
+
+    {"access", "list", "who may do what", WORD_NONE, REST_NONE, OPTION_BIT(INVITATIONS), 0, NULL,
+     run_access_list},
+    {"access", "grant", "let somebody read, or do everything", WORD_ACCESS, REST_NONE,
+     OPTION_BIT(READ) | OPTION_BIT(FULL), 0, access_notes, run_access_grant},
+    {"access", "deny", "refuse somebody, whatever is granted", WORD_ACCESS, REST_NONE, 0, 0,
+     access_notes, run_access_deny},
+    {"access", "remove", "forget a grant or a denial, and a user's key", WORD_ACCESS, REST_NONE, 0,
+     0, access_notes, run_access_remove},
+    {"access", "revoke", "take back an invitation that was not used", WORD_INVITATION, REST_NONE, 0,
+     0, "`holdfast access list --invitations` shows the ids.\n", run_access_revoke},
+
+    {"whoami", NULL, "as whom the cluster knows this caller, and what it may do", WORD_NONE,
+     REST_NONE, 0, 0, NULL, run_whoami},
 
     {"type", "list", "the kinds of resources", WORD_NONE, REST_NONE, 0, 0, NULL, run_type_list},
     {"type", "show", "one kind of resource and its properties", WORD_TYPE, REST_NONE, 0, 0, NULL,

@@ -16,6 +16,7 @@ enum { NOTIFICATION_WAIT_MS = 3000 };
 /* "2026-01-31 12:00:00.123  group DemoGroup  Online -> Pending on n1  a client asked" */
 void show_event(const struct cli *cli, struct arena *a, const struct value *event)
 {
+    const struct value *by = value_get_map(event, "by");
     FILE *out = cli->io->out;
     uint64_t stamp_ms = 0;
 
@@ -24,6 +25,9 @@ void show_event(const struct cli *cli, struct arena *a, const struct value *even
     if (cli_has(cli, OPTION_VERBOSE)) {
         fprintf(out, "    by command %s, %s\n", text_field(a, event, "index"),
                 text_field(a, event, "command"));
+        if (by != NULL)
+            fprintf(out, "    asked by %s in command %s\n", text_author(a, by),
+                    text_field(a, by, "index"));
         show_candidates(cli, a, value_get_array(event, "candidates"), "    ");
     }
     fflush(out);

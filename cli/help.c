@@ -13,6 +13,7 @@ static const char *operand_text(enum word_kind kind)
     case WORD_GROUP:
     case WORD_NODE:
     case WORD_NEW_GROUP:
+    case WORD_ACCESS:
         return " NAME";
     case WORD_RESOURCE:
         return " [GROUP/]NAME";
@@ -21,6 +22,7 @@ static const char *operand_text(enum word_kind kind)
     case WORD_TYPE:
         return " TYPE";
     case WORD_OPERATION:
+    case WORD_INVITATION:
         return " ID";
     case WORD_ANYTHING:
         return " GROUP|NODE|RESOURCE";

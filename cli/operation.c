@@ -17,6 +17,7 @@ int run_operation_list(struct cli *cli)
         {.title = "FROM"},
         {.title = "TO", .optional = true},
         {.title = "SINCE"},
+        {.title = "BY", .optional = true},
         {.title = "WHY"},
         {.title = "WAITS", .optional = true},
     };
@@ -33,7 +34,7 @@ int run_operation_list(struct cli *cli)
         fputs("nothing is under way\n", cli->io->out);
         return CLI_DONE;
     }
-    table_init(&t, a, columns, 9);
+    table_init(&t, a, columns, 10);
     for (uint32_t i = 0; i < list->len; i++) {
         const struct value *op = &list->items[i];
         table_add(&t, text_field(a, op, "id"));
@@ -43,6 +44,7 @@ int run_operation_list(struct cli *cli)
         table_add(&t, text_field(a, op, "source"));
         table_add(&t, text_field(a, op, "target"));
         table_add(&t, text_since(a, op));
+        table_add(&t, text_field(a, value_get_map(op, "by"), "name"));
         table_add(&t, text_field(a, op, "cause_text"));
         table_add(&t, text_field(a, op, "wait_text"));
     }
@@ -214,6 +216,8 @@ int run_operation_show(struct cli *cli)
         if (strcmp(text, "-") != 0 && strcmp(text, "no") != 0)
             pairs_add(&t, keys[i], text);
     }
+    if (value_get_map(op, "by") != NULL)
+        pairs_add(&t, "by", text_author(&cli->arena, value_get_map(op, "by")));
     table_print(&t, cli);
     table_release(&t);
     return CLI_DONE;

@@ -134,6 +134,9 @@ const char *text_event(const struct cli *cli, struct arena *a, const struct valu
 /* Get the command behind a reason: "by command 42 (group-offline) at 2026-01-31 12:00:00.123, 3 s
  * ago"; "" if there is none. */
 const char *text_command(struct arena *a, const struct value *why);
+/* Get an author, the field `by` of an event or operation: "ops (key, from 10.0.0.7:51234, at n2)".
+ */
+const char *text_author(struct arena *a, const struct value *by);
 /* Get why a node was not taken: "has more groups (5 against 3)". */
 const char *text_candidate(struct arena *a, const struct value *candidate);
 /* Print one line for each candidate, the chosen one first; nothing if there are none. */
@@ -199,6 +202,8 @@ bool status_quorum_is_lost(const struct value *status);
 void show_node_table(const struct cli *cli, struct arena *a, const struct value *nodes);
 void show_group_table(const struct cli *cli, struct arena *a, const struct value *groups);
 void show_resource_table(const struct cli *cli, struct arena *a, const struct value *resources);
+/* Warn of the nodes in the field `unanswered`, which could not be asked whom they have seen. */
+void show_unanswered(const struct cli *cli, struct arena *a, const struct value *answer);
 /* Print an event in one line; with --verbose also its command and candidates. */
 void show_event(const struct cli *cli, struct arena *a, const struct value *event);
 

@@ -19,17 +19,26 @@ const char *text_event(const struct cli *cli, struct arena *a, const struct valu
     const char *object =
         arena_printf(a, "%s %s", text_field(a, event, "object"), text_field(a, event, "name"));
     const char *node = "";
+    const char *by = text_if_known(a, "  by ", text_field(a, value_get_map(event, "by"), "name"));
 
     if (strcmp(cause, "-") == 0)
         cause = text_field(a, event, "cause");
     if (strcmp(to, "?") == 0) /* An event of the cluster itself has no states. */
-        return arena_printf(a, "%s  %s", object, cause);
+        return arena_printf(a, "%s  %s%s%s", object, cause,
+                            text_if_known(a, ": ", text_field(a, event, "text")), by);
     if (!value_is_str(value_get(event, "object"), "node"))
         node = text_field(a, event, "node");
     return arena_printf(
-        a, "%s  %s%s%s%s%s", object, strcmp(from, to) != 0 ? arena_printf(a, "%s -> ", from) : "",
+        a, "%s  %s%s%s%s%s%s", object, strcmp(from, to) != 0 ? arena_printf(a, "%s -> ", from) : "",
         style_text(cli, a, style_of_state(shown), shown), text_if_known(a, " on ", node),
-        text_if_known(a, "  ", cause), text_if_known(a, "  ", text_failure(a, event)));
+        text_if_known(a, "  ", cause), text_if_known(a, "  ", text_failure(a, event)), by);
+}
+
+const char *text_author(struct arena *a, const struct value *by)
+{
+    return arena_printf(a, "%s (%s%s%s)", text_field(a, by, "name"), text_field(a, by, "kind"),
+                        text_if_known(a, ", from ", text_field(a, by, "address")),
+                        text_if_known(a, ", at ", text_field(a, by, "node")));
 }
 
 const char *text_command(struct arena *a, const struct value *why)

@@ -119,6 +119,15 @@ static const char *text_epoch(struct arena *a, const struct value *status)
     return epoch > 1 ? arena_printf(a, " in epoch %llu", (unsigned long long)epoch) : "";
 }
 
+static const char *text_secured(const struct value *status)
+{
+    bool secured;
+
+    if (!value_get_bool(status, "secured", &secured)) /* Nodes of older versions do not send it. */
+        return "";
+    return secured ? ", secured" : ", open";
+}
+
 static void status_print_json(const struct cli *cli, const struct value *status,
                               const struct warnings *warnings)
 {
@@ -152,10 +161,11 @@ static void status_print(struct cli *cli, const struct value *status,
     fprintf(out, "cluster %s%s, as node %s sees it at index %s\n",
             style_text(cli, a, STYLE_HEAD, text_field(a, status, "name")), text_epoch(a, status),
             text_field(a, status, "node"), text_field(a, status, "index"));
-    fprintf(out, "leader %s, term %s, quorum %s\n", text_leader(a, status),
+    fprintf(out, "leader %s, term %s, quorum %s%s\n", text_leader(a, status),
             text_field(a, status, "term"),
             style_text(cli, a, status_quorum_is_lost(status) ? STYLE_BAD : STYLE_PLAIN,
-                       text_field(a, status, "quorum")));
+                       text_field(a, status, "quorum")),
+            text_secured(status));
     warnings_print(warnings, cli, a);
     fputs(text_tables(a, copy), out);
     show_node_table(cli, a, value_get_array(status, "nodes"));

@@ -327,6 +327,17 @@ static void find_level(const struct finder *f, const struct value *status)
             "once none is to go back to an older version: `holdfast cluster update-level`");
 }
 
+static void find_open(const struct finder *f, const struct value *status)
+{
+    const char *address = text_field(f->a, status, "open_at");
+
+    if (text_is_known(address))
+        add(f, STYLE_BUSY,
+            arena_printf(f->a, "the cluster is open: whoever reaches %s may run commands as root",
+                         address),
+            "`holdfast cluster secure --check`");
+}
+
 /* Returns whether `list`, which may be NULL, has an object with the `id` of `node`. */
 static bool lists_node(const struct value *list, const struct value *node)
 {
@@ -444,6 +455,7 @@ void warnings_find(struct warnings *w, struct arena *a, const struct value *stat
 
     *w = (struct warnings){0};
     find_level(&f, status);
+    find_open(&f, status);
     find_refusals(&f, status);
     if (status_quorum_is_lost(status))
         find_quorum(&f, status, survey);

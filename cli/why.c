@@ -144,6 +144,7 @@ static void tell_group(struct story *s)
     tell_place(s);
     fprintf(s->out, "\nIt %s %s", s->is, state);
     story_tell_why(s, value_get(s->group, "why"), "  ");
+    story_tell_asked(s);
     tell_status(s);
     tell_operation(s);
     why_tell_resources(s, resource);

@@ -41,6 +41,8 @@ const char *story_state(const struct story *s, const char *state);
 /* Tell the cause and the command behind a change, with a full stop: " because a client asked for a
  * move,\n  by command 42 (group-move) at ..., 3 s ago.\n" */
 void story_tell_why(const struct story *s, const struct value *why, const char *indent);
+/* Tell which client last asked something of the group or node, if that is known. */
+void story_tell_asked(const struct story *s);
 /* Returns whether the answer comes from a node without a majority. */
 bool story_is_past(const struct story *s);
 

@@ -235,6 +235,7 @@ void why_tell_node(const struct story *s)
             story_is_past(s) ? "was " : "", story_state(s, state),
             story_is_past(s) ? "" : text_for(s->a, node), s->is, state);
     story_tell_why(s, value_get(node, "why"), "  ");
+    story_tell_asked(s);
     why_tell_trouble(s, node);
     tell_data(s, node);
     if (value_get_map(node, "lapse") != NULL) {

@@ -21,6 +21,15 @@ void story_tell_why(const struct story *s, const struct value *why, const char *
             text_is_known(cause) ? cause : "", indent, text_command(s->a, why));
 }
 
+void story_tell_asked(const struct story *s)
+{
+    const struct value *by = value_get_map(s->answer, "asked");
+
+    if (by != NULL)
+        fprintf(s->out, "The last request came from %s,\n  %s.\n", text_author(s->a, by),
+                text_command(s->a, by));
+}
+
 bool story_is_past(const struct story *s)
 {
     return copy_is_old(value_get_map(s->answer, "copy"));
