@@ -223,6 +223,7 @@ struct command {
 
         struct {            /* CLUSTER_INIT, CLUSTER_LEVEL. */
             uint32_t level; /* The new functional level. */
+            bool secured;   /* CLUSTER_INIT, with ACCESS_LEVEL: the cluster begins secured. */
         } cluster;
         struct {                 /* CLUSTER_RECOVER. */
             uint32_t node;       /* The node with which the cluster goes on. */
@@ -311,6 +312,9 @@ struct command {
                   * the founders' secret, may give its own key to a node that has none. */
             uint32_t node;
             struct key_id keys[NODE_KEYS_MAX];
+            /* With `only_if`, the command is refused unless the node has the keys `were`. */
+            bool only_if;
+            struct key_id were[NODE_KEYS_MAX];
         } node_keys;
         struct {         /* CLUSTER_SECURE. */
             uint32_t on; /* 1 secure, 0 open again. */

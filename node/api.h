@@ -21,6 +21,7 @@ struct relay;
 struct catalog;
 struct consensus;
 struct fence;
+struct keyring;
 struct marks;
 struct peers;
 struct pulse;
@@ -40,6 +41,7 @@ struct api_config {
     uint64_t founders; /* See consensus/founders.h. */
     unsigned lease_ms;
     const struct config *file; /* Configuration that this node was started with. */
+    struct keyring *keyring;
     struct replica *replica;
     struct loop_gap *gap;
     const struct aio_room *aio_room;
@@ -72,5 +74,8 @@ void api_free(struct api *a); /* Call it once the loop has run. */
 
 /* Notify the clients that follow events (events.follow) that a command was applied. */
 void api_on_command(struct api *a);
+/* The keyring has changed: show its key to new callers, and close the connections of the nodes that
+ * it refuses. */
+void api_on_keys(struct api *a);
 
 #endif

@@ -41,6 +41,7 @@ static void open_core(struct daemon *d)
     const struct config_timing *t = &d->config->timing;
     struct replica_listener listener = daemon_replica_listener(d);
     struct peers_config peers = {.loop = &d->loop,
+                                 .keyring = d->keyring,
                                  .cluster = d->config->cluster_given,
                                  .disk = data_dir_disk(d->folder),
                                  .address = config_self(d->config)->address,
@@ -53,9 +54,11 @@ static void open_core(struct daemon *d)
                                  .connect_timeout_ms = t->election_ms,
                                  .user_timeout_ms = 2 * t->election_ms,
                                  .data = d};
-    struct pulse_config pulse = {
-        .loop = &d->loop, .config = d->config, .disk = data_dir_disk(d->folder), .data = d};
-
+    struct pulse_config pulse = {.loop = &d->loop,
+                                 .config = d->config,
+                                 .disk = data_dir_disk(d->folder),
+                                 .keyring = d->keyring,
+                                 .data = d};
     struct marks_config marks = {.loop = &d->loop,
                                  .store = d->mark_store,
                                  .self = d->self,
@@ -78,6 +81,7 @@ static void open_core(struct daemon *d)
     d->marks = marks_open(&marks);
     d->executor = executor_new(&d->loop, d->replica, d->relay, d->self);
     d->members = members_open(&d->loop, d->config, d->replica, d->relay);
+    d->key_announcer = key_announcer_open(&d->loop, d->keyring, d->replica, d->relay);
     d->space = space_open(&d->loop, d->config, d->replica);
     d->log_keeper = log_keeper_open(&d->loop, d->config, d->replica, d->relay);
     pulse.replica = d->replica;
@@ -160,6 +164,7 @@ static uint32_t open_api(struct daemon *d, char **ret_why)
                                 .file = d->config,
                                 .gap = &d->gap,
                                 .aio_room = &d->aio_room,
+                                .keyring = d->keyring,
                                 .replica = d->replica,
                                 .peers = d->peers,
                                 .marks = d->marks,
@@ -236,6 +241,7 @@ static void on_consensus_closed(void *data)
 
 void daemon_close(struct daemon *d)
 {
+    keyring_watch(d->keyring, NULL, NULL);
     loop_gap_close(&d->gap);
     aio_room_close(&d->aio_room);
     fence_close(d->fence); /* Before api_close(): fence_close() answers pending requests. */
@@ -243,6 +249,7 @@ void daemon_close(struct daemon *d)
     catalog_close(d->catalog);
     pulse_close(d->pulse);
     members_close(d->members);
+    key_announcer_close(d->key_announcer);
     space_close(d->space);
     log_keeper_close(d->log_keeper);
     executor_close(d->executor);
@@ -268,6 +275,7 @@ static void free_all(struct daemon *d)
     exposure_free(d->exposure);
     pulse_free(d->pulse);
     members_free(d->members);
+    key_announcer_free(d->key_announcer);
     space_free(d->space);
     log_keeper_free(d->log_keeper);
     executor_free(d->executor);
@@ -276,6 +284,7 @@ static void free_all(struct daemon *d)
     mark_store_close(d->mark_store);
     peers_free(d->peers);
     replica_free(d->replica);
+    keyring_free(d->keyring);
     stop_free(d->stop);
     data_dir_close(d->folder);
 }
@@ -320,6 +329,8 @@ void daemon_start(struct daemon *d, struct config *config)
     if (code == 0)
         code = peer_ids_recall(config, &why);
     if (code == 0)
+        code = keyring_open(config, &d->keyring, &why);
+    if (code == 0)
         code = own_id_find(config, d->folder, &d->joined, &why);
     if (code == 0)
         code =
@@ -336,6 +347,7 @@ void daemon_start(struct daemon *d, struct config *config)
     uv_timer_init(&d->loop, &d->monitor_retry);
     d->monitor_retry.data = d;
     uv_timer_init(&d->loop, &d->recover_exit);
+    keyring_start(d->keyring, &d->loop);
     open_core(d);
     daemon_recall_lost(d);
     code = open_api(d, &why);
@@ -349,10 +361,13 @@ void daemon_start(struct daemon *d, struct config *config)
     relay_start(d->relay, d->consensus, d->peers);
     pulse_start(d->pulse, d->consensus, d->peers);
     members_start(d->members, d->consensus, d->peers);
+    key_announcer_start(d->key_announcer, d->consensus, d->peers);
     space_start(d->space, d->consensus, d->exposure);
     relay_set_space(d->relay, d->space);
     fence_start(d->fence, d->consensus);
     api_start(d->api, d->consensus);
+    keyring_watch(d->keyring, daemon_on_keys, d);
+    daemon_on_keys(d);
     open_signals(d);
     open_monitor(d);
     marks_start(d->marks, d->consensus);

@@ -16,6 +16,8 @@
 #include "node/executor.h"
 #include "node/exposure.h"
 #include "node/fence.h"
+#include "node/key_announcer.h"
+#include "node/keyring.h"
 #include "node/log_keeper.h"
 #include "node/loop_gap.h"
 #include "node/marks.h"
@@ -47,6 +49,8 @@ struct daemon {
     const struct config *config;
     uint32_t self;
     struct data_dir *folder;
+    struct keyring *keyring;
+    struct key_announcer *key_announcer;
     struct replica *replica;
     struct relay *relay;
     struct peers *peers;

@@ -63,6 +63,37 @@ const char *daemon_refuse_peer(uint32_t id, const char *disk, void *data)
     return NULL;
 }
 
+struct tls_key *daemon_key_for(uint32_t id, void *data)
+{
+    const struct daemon *d = data;
+
+    return keyring_key_for(d->keyring, id);
+}
+
+const struct bytes *daemon_vouchers(void *data)
+{
+    const struct daemon *d = data;
+
+    return keyring_vouchers(d->keyring);
+}
+
+const char *daemon_refuse_key(uint32_t id, const struct tls_peer *peer,
+                              const struct value *vouchers, void *data)
+{
+    const struct daemon *d = data;
+
+    return keyring_refuse(d->keyring, id, peer, vouchers);
+}
+
+void daemon_on_keys(void *data)
+{
+    const struct daemon *d = data;
+
+    api_on_keys(d->api);
+    peers_judge(d->peers);
+    consensus_judge_connections(d->consensus);
+}
+
 void daemon_learn(uint32_t id, const char *address, void *data)
 {
     struct daemon *d = data;

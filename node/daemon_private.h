@@ -29,6 +29,13 @@ const char *daemon_address_of(uint32_t id, void *data);
 const char *daemon_label_of(uint32_t id, void *data);
 /* Get the reason for refusing node `id`, or NULL if it is accepted. */
 const char *daemon_refuse_peer(uint32_t id, const char *disk, void *data);
+/* See consensus_callbacks.key_for, .vouchers and .refuse_key. */
+struct tls_key *daemon_key_for(uint32_t id, void *data);
+const struct bytes *daemon_vouchers(void *data);
+const char *daemon_refuse_key(uint32_t id, const struct tls_peer *peer,
+                              const struct value *vouchers, void *data);
+/* The keyring has changed: show its key, and judge all connections between nodes again. */
+void daemon_on_keys(void *data);
 /* Note the address that a node gives. */
 void daemon_learn(uint32_t id, const char *address, void *data);
 /* See marks.h. */

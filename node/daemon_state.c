@@ -175,6 +175,9 @@ const struct consensus_callbacks daemon_consensus_callbacks = {.apply = on_apply
                                                                .mark = daemon_own_mark,
                                                                .refuse_mark = daemon_refuse_mark,
                                                                .origin = daemon_own_origin,
+                                                               .key_for = daemon_key_for,
+                                                               .vouchers = daemon_vouchers,
+                                                               .refuse_key = daemon_refuse_key,
                                                                .outlived = daemon_on_expelled,
                                                                .address_of = daemon_address_of,
                                                                .fatal = on_fatal};
@@ -209,6 +212,7 @@ static void on_command(const struct command *cmd, const struct reply *reply, voi
         check_level(d);
     if (code != 0)
         on_fatal(error_text(code), d);
+    keyring_follow(d->keyring, replica_cluster(d->replica));
     pulse_on_command(d->pulse, cmd, reply);
     executor_on_command(d->executor);
     if (d->api != NULL)
@@ -239,6 +243,7 @@ static void on_applied(void *data)
 
     if (d->opening)
         return; /* consensus_open() has not returned yet, so no call waits. */
+    key_announcer_on_applied(d->key_announcer);
     relay_on_applied(d->relay);
     pulse_on_applied(d->pulse);
     begin_anew_if_leaving(d);
@@ -253,6 +258,7 @@ static void on_restored(void *data)
     struct daemon *d = data;
 
     check_level(d);
+    keyring_follow(d->keyring, replica_cluster(d->replica));
     pulse_on_restored(d->pulse);
     executor_look_at_all(d->executor);
 }

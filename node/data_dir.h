@@ -7,7 +7,8 @@
  *   member      own_id.h           diverged     why this copy must not be used
  *   rejoin      own_id.h           old-TIME/    set aside by `node join --replace`
  *   epoch       see below          recover      what recovery.h is about to do
- *                                  doubted      doubt.h
+ *   keys/       key_store.h        doubted      doubt.h
+ *   secured     key_store.h
  *
  * The identity is made at random when the directory is first used, and the cluster knows it. A node
  * that comes back under an old name with an emptied disk has forgotten its votes and what it

@@ -18,6 +18,7 @@
 #include "consensus/epoch.h"
 #include "net/client.h"
 #include "net/msgpack.h"
+#include "node/keyring.h"
 #include "node/own_id.h"
 #include "node/peers_file.h"
 #include "node/small_file.h"
@@ -123,7 +124,28 @@ struct speaker {
     const struct config *config;
     uint32_t id;
     char *disk;
+    struct keyring *keyring; /* NULL: the keys are lost, and nobody can be told. */
 };
+
+/* Connect to `peer` as the daemon would. Returns NULL if that fails, or if its key is refused. */
+static struct client *connect_to(const struct speaker *self, const struct peers_file_entry *peer)
+{
+    unsigned timeout_ms = self->config->timing.election_ms;
+    struct client *c = NULL;
+    struct address address;
+
+    if (self->keyring == NULL || address_parse(peer->address, 0, &address) != 0)
+        return NULL;
+    struct tls_key *key = keyring_key_for(self->keyring, peer->id);
+    uint32_t code = key != NULL ? client_open_tls(&address, key, timeout_ms, &c, NULL)
+                                : client_open(&address, timeout_ms, &c, NULL);
+    if (code != 0)
+        return NULL;
+    if (keyring_refuse(self->keyring, peer->id, client_tls(c), NULL) == NULL)
+        return c;
+    client_close(c);
+    return NULL;
+}
 
 static void write_hello(const struct speaker *self, uint32_t to, struct bytes *out)
 {
@@ -131,7 +153,8 @@ static void write_hello(const struct speaker *self, uint32_t to, struct bytes *o
     struct msgpack_sink m;
 
     msgpack_sink_init(&m, out);
-    sink_map(&m.sink, 6);
+    sink_map(&m.sink, 6 + KEYRING_CLAIM_PAIRS);
+    keyring_write_claim(self->keyring, &m.sink);
     sink_kv_uint(&m.sink, "epoch", epoch != NULL ? strtoul(epoch, NULL, 10) : EPOCH_FIRST);
     free(epoch);
     sink_kv_str(&m.sink, "cluster", self->config->cluster_given);
@@ -150,12 +173,10 @@ static bool tell(const struct speaker *self, const struct peers_file_entry *peer
     struct bytes params = BYTES_INIT;
     const struct value *result;
     const char *message;
-    struct client *c = NULL;
-    struct address address;
+    struct client *c = connect_to(self, peer);
     bool told = false;
 
-    if (address_parse(peer->address, 0, &address) != 0 ||
-        client_open(&address, self->config->timing.election_ms, &c, NULL) != 0)
+    if (c == NULL)
         return false;
     write_hello(self, peer->id, &params);
     if (client_call(c, "peer.hello", &params, CALL_MS, &arena, &result, &message) == 0)
@@ -226,6 +247,7 @@ void farewell_tell_trouble(const struct config *config, const char *what, const 
         /* If the file `member` is damaged, take this node's id from the configuration; founding
          * nodes have it there. The others check that id against the folder's `identity`. */
         self.id = member.id != 0 ? member.id : config_self(config)->id;
+        self.keyring = keyring_peek(config);
         msgpack_sink_init(&m, &say);
         sink_map(&m.sink, 1);
         sink_trouble(&m.sink, what, why);
@@ -234,6 +256,7 @@ void farewell_tell_trouble(const struct config *config, const char *what, const 
                 tell(&self, &peers[i], "peer.trouble", &say);
     }
     bytes_release(&say);
+    keyring_free(self.keyring);
     free(self.disk);
 }
 
@@ -249,12 +272,14 @@ void farewell(const struct config *config)
         !own_id_recall(config->data_dir, &member) || member.id == 0)
         goto release;
     self.id = member.id;
+    self.keyring = keyring_peek(config);
     log_warn("farewell", "the daemon is not started again: ending the monitor with all services");
     incarnation = shut_monitor(config);
     if (incarnation != 0 && wait_until_nothing_runs(config))
         tell_anybody(&self, incarnation);
 
 release:
+    keyring_free(self.keyring);
     free(self.disk);
     if (daemon_lock >= 0)
         close(daemon_lock);

@@ -9,6 +9,7 @@
 #include "base/memory.h"
 #include "net/msgpack.h"
 #include "net/rpc.h"
+#include "node/keyring.h"
 #include "node/peers.h"
 #include "node/pulse_private.h"
 
@@ -321,6 +322,8 @@ void lead_begin(struct pulse *p)
                           .name = p->config.config->cluster,
                           .cluster.level = p->config.config->functional_level};
 
+    /* With the first command, so that no state of this cluster was ever open. */
+    cmd.cluster.secured = p->config.keyring != NULL && keyring_is_secured(p->config.keyring);
     if (!is_named(p))
         pulse_propose(p, &cmd, DOWN_TIMEOUT_MS, init_done);
 }

@@ -1,8 +1,10 @@
 /* Connections from this node to the others, and what nodes answer each other. The parameters of
  * these calls are in node/api/table.c.
  *
+ *   peer.keys      before the hello, if the node has shown a key that is not listed: {vouchers}
  *   peer.hello     first on each connection: {id, disk, epoch, level, version}, with the functional
- *                  level in force, and {only_marks}: why no other call is taken from this node
+ *                  level in force, and {only_marks}: why no other call is taken from this node;
+ *                  on TLS also {keys}, that node's list of keys (node/keyring.h)
  *   peer.propose   {code, index, detail}
  *   peer.barrier   {position}
  *   peer.log       {term, index, leader, waiting}: where its log ends, and marks_is_waiting()
@@ -13,10 +15,14 @@
  *
  * Notifications: peer.renew, and peer.renewed if that was accepted; peer.digest, the digest of the
  * sender's copy of the state; peer.reached (node/marks.h), peer.exposed (node/exposure.h),
- * peer.majority_ends (node/stop.c).
+ * peer.majority_ends (node/stop.c); peer.listed, the leader's list of keys.
  *
  * There is one connection to each other node. It is made when first needed, and again 100 ms after
- * it broke, for as long as peers_get() is called for it. Loop thread only. */
+ * it broke, for as long as peers_get() is called for it. A connection that is plain or has an old
+ * key is replaced while it works, and stays open for the answers that are still to come.
+ *
+ * Invariant: a node that the keyring refuses is sent no hello, and none of its words counts. Loop
+ * thread only. */
 #ifndef HOLDFAST_NODE_PEERS_H
 #define HOLDFAST_NODE_PEERS_H
 
@@ -26,12 +32,14 @@
 
 #include "base/bytes.h"
 
+struct keyring;
 struct peers;
 struct rpc_conn;
 
 struct peers_config {
     uv_loop_t *loop;
-    const char *cluster; /* Borrowed. */
+    struct keyring *keyring; /* Borrowed. */
+    const char *cluster;     /* Borrowed. */
     const char *disk;
     const char *address; /* Address of this node, at which the others are to dial it. */
     uint32_t id;
@@ -89,5 +97,9 @@ const char *peers_version(const struct peers *p, uint32_t id);
 const char *peers_refusal(const struct peers *p, uint32_t id);
 /* Ask node `id` again whether this node is a member; expelled() is called if it is not. */
 void peers_probe(struct peers *p, uint32_t id);
+/* The keyring has changed: close the connections that it refuses, and replace the outdated ones. */
+void peers_judge(struct peers *p);
+/* Tell the keyring's list to each node that is connected by TLS. */
+void peers_tell_keys(struct peers *p);
 
 #endif

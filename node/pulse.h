@@ -37,6 +37,7 @@
 struct pulse;
 struct relay;
 struct consensus;
+struct keyring;
 struct peers;
 struct replica;
 struct value;
@@ -44,6 +45,7 @@ struct value;
 struct pulse_config {
     uv_loop_t *loop;
     const struct config *config; /* Borrowed. */
+    const struct keyring *keyring; /* A secured one founds a secured cluster; may be NULL. */
     const char *disk;
     struct life_facts place; /* Where this process runs: node/machine_id.h. */
     struct replica *replica;

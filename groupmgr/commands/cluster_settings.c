@@ -6,6 +6,7 @@
 #include "groupmgr/commands/raise_level.h"
 #include "groupmgr/rules/failback.h"
 #include "groupmgr/rules/rescue.h"
+#include "groupmgr/state/access_list.h"
 #include "groupmgr/state/event.h"
 #include "groupmgr/state/property.h"
 #include "groupmgr/state/record.h"
@@ -43,6 +44,11 @@ uint32_t apply_cluster_init(struct cluster *c, const struct command *cmd, struct
         level = cluster_level_possible(c); /* Members may know only lower levels. */
     if (level > c->level)
         level_enter(c, level);
+    if (cmd->cluster.secured && c->level >= ACCESS_LEVEL) {
+        c->access.secured = true;
+        access_event(c, CAUSE_ACCESS_CHANGED, "the cluster begins secured");
+        access_changed(c);
+    }
     return 0;
 }
 

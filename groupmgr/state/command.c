@@ -88,7 +88,8 @@ static const struct field *const fields_of[COMMAND_KIND_END] = {
     [COMMAND_NODE_RESUME] = FIELDS(FIELD("flags", resume.failback)),
     [COMMAND_NODE_EVICT] = FIELDS(FIELD("flags", evict.flags)),
 
-    [COMMAND_CLUSTER_INIT] = FIELDS(FIELD("level", cluster.level)),
+    [COMMAND_CLUSTER_INIT] = FIELDS(
+        FIELD("level", cluster.level), FIELD("secured", cluster.secured)),
     [COMMAND_CLUSTER_LEVEL] = FIELDS(FIELD("level", cluster.level)),
     [COMMAND_CLUSTER_RECOVER] = FIELDS(
         FIELD("node", recover.node), FIELD("by", recover.highest_id),
@@ -153,7 +154,8 @@ static const struct field *const fields_of[COMMAND_KIND_END] = {
         FIELD("invitation", user_join.invitation), FIELD("key", user_join.key)),
     [COMMAND_NODE_KEYS] = FIELDS(
         FIELD("node", node_keys.node), FIELD("key", node_keys.keys[0]),
-        FIELD("next_key", node_keys.keys[1])),
+        FIELD("next_key", node_keys.keys[1]), FIELD("only_if", node_keys.only_if),
+        FIELD("was_key", node_keys.were[0]), FIELD("was_next_key", node_keys.were[1])),
     [COMMAND_CLUSTER_SECURE] = FIELDS(FIELD("flags", secure.on)),
 };
 /* clang-format on */

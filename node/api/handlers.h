@@ -31,6 +31,7 @@ void serve_raft(const struct request *r);   /* server.c: raft takes it over. */
 /* Calls of other nodes. */
 void serve_hello(const struct request *r); /* peer.c */
 void serve_join(const struct request *r);  /* join.c */
+void serve_keys(const struct request *r);  /* peer_keys.c */
 void serve_mark(const struct request *r);
 void serve_propose(const struct request *r);
 void serve_barrier(const struct request *r);
@@ -49,5 +50,6 @@ void hear_renewed(const struct request *r);
 void hear_digest(const struct request *r);
 void hear_exposed(const struct request *r);
 void hear_majority_ends(const struct request *r);
+void hear_listed(const struct request *r); /* peer_keys.c */
 
 #endif

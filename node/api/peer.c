@@ -16,6 +16,7 @@
 #include "node/api/handlers.h"
 #include "node/api/private.h"
 #include "node/exposure.h"
+#include "node/keyring.h"
 #include "node/marks.h"
 #include "node/peers.h"
 #include "node/pulse.h"
@@ -73,6 +74,8 @@ const char *node_fault(const struct api *a, const struct caller *caller)
 {
     const struct cluster *c = replica_cluster(a->config.replica);
 
+    if (keyring_is_departing(a->config.keyring, caller->node_id))
+        return "it was evicted: only its vote is taken, until the others can do without it";
     /* The level is 0 if a node calls only to tell how its daemon ended (farewell.h). It is also 0
      * for builds that are older than functional levels; these cannot come up
      * (groupmgr/state/level.h). */
@@ -116,9 +119,13 @@ static const char *stranger_fault(struct api *a, const struct value *params)
     return fault != NULL ? fault : founders_refusal(founders, a->config.founders);
 }
 
-/* Get why a node of this cluster is refused. Returns 0 if it is not. */
-static uint32_t hello_fault(struct api *a, const struct value *params, const char **ret_fault)
+/* Get why a node of this cluster is refused. Returns 0 if it is not. A node that was evicted has no
+ * listed key any more, and must learn of its eviction: so that is told before the key is judged.
+ * `*ret_proved` is set once the key has passed; until then nothing is noted under the id. */
+static uint32_t hello_fault(const struct request *r, const char **ret_fault, bool *ret_proved)
 {
+    const struct value *params = r->params;
+    struct api *a = r->api;
     const char *disk = "";
     uint32_t id = 0, to = 0, epoch = EPOCH_FIRST, code;
     uint64_t origin = 0;
@@ -138,7 +145,11 @@ static uint32_t hello_fault(struct api *a, const struct value *params, const cha
     }
     code = membership_fault(a, id, epoch, ret_fault);
     if (code == 0)
-        code = disk_fault(a, id, disk, ret_fault);
+        code = key_fault(r, id, ret_fault);
+    if (code != 0)
+        return code;
+    *ret_proved = true;
+    code = disk_fault(a, id, disk, ret_fault);
     if (code != 0)
         return code;
 
@@ -230,8 +241,14 @@ void serve_hello(const struct request *r)
     struct msgpack_sink m;
     const char *fault = stranger_fault(r->api, r->params);
     bool is_stranger = fault != NULL;
-    uint32_t code = is_stranger ? ERROR_ACCESS_DENIED : hello_fault(r->api, r->params, &fault);
+    bool proved = !keyring_is_secured(a->config.keyring);
+    uint32_t code = is_stranger ? ERROR_ACCESS_DENIED : hello_fault(r, &fault, &proved);
 
+    if (code != 0 && !proved) {
+        api_journal(r, JOURNAL_REFUSAL, fault);
+        rpc_reply_error(r->rpc, code, fault);
+        return;
+    }
     if (code != 0) {
         log_refusal(r, is_stranger, fault);
         if (code == ERROR_ACCESS_DENIED)
@@ -247,7 +264,9 @@ void serve_hello(const struct request *r)
                  fault);
     marks_on_hello(a->config.marks, r->caller->node_id);
     msgpack_sink_init(&m, &result);
-    sink_map(&m.sink, fault != NULL ? 6 : 5);
+    sink_map(&m.sink, fault != NULL ? 7 : 6);
+    sink_str(&m.sink, "keys");
+    keyring_write_list(a->config.keyring, r->caller->tls, &m.sink);
     if (fault != NULL)
         sink_kv_str(&m.sink, "only_marks", fault);
     sink_kv_uint(&m.sink, "id", a->config.self);

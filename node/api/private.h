@@ -73,6 +73,9 @@ bool api_tell_refusal(const struct api *a, char *message, size_t size);
 /* peer.c: get why peer `c` is incompatible, or NULL. Such a peer may send only marks
  * (node/marks.h). */
 const char *node_fault(const struct api *a, const struct caller *c);
+/* peer_keys.c: return 0 if the key of the caller of peer.hello is that of node `id`. Otherwise
+ * return the code to refuse it with; *ret_fault is borrowed until the next call. */
+uint32_t key_fault(const struct request *r, uint32_t id, const char **ret_fault);
 /* peer.c: return the reason to refuse a node whose configuration file has the cluster name `name`,
  * or NULL if `name` is this cluster's name. The text is borrowed until the next call. */
 const char *api_other_cluster(struct api *a, const char *name);

@@ -144,7 +144,9 @@ static const struct method methods[] = {
     CALL("raft.connect", STRANGER, READS, SERVE(raft), SPEAKER, TEXT("mark"), BYTES("vouchers"),
          INTEGER("wire")),
     CALL("peer.hello", STRANGER, READS, SERVE(hello), SPEAKER, INTEGER("lease_ms"),
-         INTEGER("election_ms"), INTEGER("level"), INTEGER("level_min"), TEXT("version")),
+         INTEGER("election_ms"), INTEGER("level"), INTEGER("level_min"), TEXT("version"),
+         BYTES("vouchers"), INTEGER("keys_epoch"), INTEGER("keys_index")),
+    CALL("peer.keys", NONE, READS, SERVE(keys)),
     CALL("peer.join", STRANGER, CHANGES, SERVE(join), TEXT("cluster"), TEXT("name"),
          TEXT("address"), TEXT("disk"), BOOL("witness"), INTEGER("lease_ms"), INTEGER("level"),
          INTEGER("level_min")),
@@ -169,6 +171,7 @@ static const struct method methods[] = {
     CALL("peer.digest", MEMBER, TELLS, HEAR(digest), INTEGER("position"), INTEGER("digest")),
     CALL("peer.exposed", MEMBER, TELLS, HEAR(exposed), INTEGER("incarnation"), TEXT("text"),
          BOOL("old_monitor"), TEXT("trouble")),
+    CALL("peer.listed", MEMBER, TELLS, HEAR(listed), TEXT("keys")),
     CALL("peer.majority_ends", MEMBER, TELLS, HEAR(majority_ends)),
 };
 

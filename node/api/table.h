@@ -50,7 +50,7 @@ struct param {
     enum { OPTIONAL, REQUIRED, UNUSED } need;
 };
 
-enum { PARAMS_MAX = 14 };
+enum { PARAMS_MAX = 16 };
 
 struct method {
     const char *name;

@@ -9,6 +9,7 @@
 #include "net/msgpack.h"
 #include "net/rpc.h"
 #include "node/peers.h"
+#include "tests/node/ring.h"
 #include "tests/node/world.h"
 
 TestSuite(exposure, .timeout = 90);
@@ -18,6 +19,7 @@ struct stage {
     struct world w;
     struct exposure *exposure;
     struct peers *peers;
+    struct ring ring;
     struct rpc_server *server; /* Plays node 2. */
     char address[32];
     unsigned told; /* How often node 2 got peer.exposed. */
@@ -85,7 +87,9 @@ static void open_peers(struct stage *s)
     a.port = 0;
     cr_assert_eq(rpc_server_open(&s->w.loop, &a, 0, NULL, &handlers, NULL, s, &s->server), 0);
     snprintf(s->address, sizeof s->address, "127.0.0.1:%u", (unsigned)rpc_server_port(s->server));
+    ring_setup(&s->ring, 1);
     s->peers = peers_open(&(struct peers_config){.loop = &s->w.loop,
+                                                 .keyring = s->ring.k,
                                                  .cluster = "test",
                                                  .disk = "disk-1",
                                                  .address = "127.0.0.1:1",
@@ -143,6 +147,7 @@ static void teardown(struct stage *s)
     rpc_server_close(s->server);
     world_teardown(&s->w);
     peers_free(s->peers);
+    ring_teardown(&s->ring);
     exposure_free(s->exposure);
 }
 

@@ -8,6 +8,7 @@
 #include "base/error.h"
 #include "net/msgpack.h"
 #include "net/rpc.h"
+#include "tests/node/ring.h"
 
 enum { PATIENCE_MS = 100000 };
 
@@ -17,6 +18,7 @@ struct world {
     struct rpc_server *server; /* Plays node 2. */
     char address[64];
     struct peers *peers; /* Of node 1. */
+    struct ring ring;
     uint32_t claimed_id, error;
     uint32_t epoch; /* Of this node; the other one is of the first. */
     const char *claimed_disk;
@@ -136,7 +138,9 @@ static void setup_epoch(struct world *w, uint32_t epoch)
     snprintf(w->address, sizeof w->address, "127.0.0.1:%u", (unsigned)rpc_server_port(w->server));
     w->claimed_id = 2;
     w->claimed_disk = "disk-2";
+    ring_setup(&w->ring, 1);
     struct peers_config config = {.loop = &w->loop,
+                                  .keyring = w->ring.k,
                                   .cluster = "test",
                                   .disk = "disk-1",
                                   .address = "127.0.0.1:1",
@@ -172,6 +176,7 @@ static void teardown(struct world *w)
     uv_close((uv_handle_t *)&w->guard, NULL);
     uv_run(&w->loop, UV_RUN_DEFAULT);
     peers_free(peers);
+    ring_teardown(&w->ring);
     cr_assert_eq(uv_loop_close(&w->loop), 0, "no handle is left");
 }
 

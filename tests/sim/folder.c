@@ -16,7 +16,7 @@
 
 struct small_file {
     char name[32];
-    char text[4096];
+    char text[16384];
     bool hint; /* Nobody has waited for the disk. */
     struct small_file *next;
 };

@@ -66,6 +66,7 @@ struct rpc_dial {
     struct process *owner;
     struct address address;
     struct rpc_dial_options options;
+    struct key_id key; /* That of `options`, which may be gone; none: plain. */
     rpc_dialed done;
     bool canceled;
     struct rpc_conn *conn;
@@ -112,6 +113,8 @@ static void connect_ends(struct rpc_dial *d, struct rpc_server *s)
     there->other = d->conn;
     d->conn->is_local = there->is_local = d->address.is_unix;
     there->server = s;
+    if (!key_id_is_none(&d->key))
+        tls_shake_hands(d->conn, &d->key, there);
     there->arrival_ns = d->conn->arrival_ns = sim.now_ns + 2 * MS;
     event_at(sim.now_ns, s->owner, accepted, there, NULL);
 }
@@ -139,6 +142,8 @@ static void dial_arrived(void *arg)
         at = sim.now_ns + (ms != 0 ? ms : 2000) * MS;
     } else if (s == NULL) {
         d->code = ERROR_CONNECTION_REFUSED;
+    } else if (!key_id_is_none(&d->key) && key_id_is_none(&s->key)) {
+        d->code = ERROR_NOT_SUPPORTED;
     } else {
         connect_ends(d, s);
     }
@@ -153,6 +158,8 @@ struct rpc_dial *rpc_dial(uv_loop_t *loop, const struct address *address,
 
     *d = (struct rpc_dial){
         .owner = p, .address = *address, .options = *options, .done = done, .next = dials};
+    if (options->key != NULL)
+        d->key = *tls_key_id(options->key);
     dials = d;
     p->open++;
     event_at(sim.now_ns + link_delay_ns(p->machine->id, machine_at(address, p->machine)), NULL,

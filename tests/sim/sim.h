@@ -92,6 +92,7 @@ struct machine {
     struct disk *disk;
     struct small_file *folder; /* folder.c */
     unsigned folders;          /* That it has had. */
+    unsigned keys;             /* That it has made. */
     bool evicted;              /* The node that its folder is of; */
     uint64_t evicted_ns;       /* When. */
     bool left_behind;          /* In a former epoch. It must come to know that by itself. */

@@ -3,6 +3,7 @@
 #define HOLDFAST_SIM_SOCKET_H
 
 #include "net/rpc.h"
+#include "net/tls.h"
 #include "tests/sim/sim.h"
 
 /* One end of a connection. Kept until the history is over. */
@@ -13,6 +14,7 @@ struct rpc_conn {
     void *data, *user;
     bool closing; /* closed() is planned or was called. */
     bool is_local;
+    struct tls_peer tls; /* All zero: plain. */
     uint64_t arrival_ns; /* Of the last frame that was sent. */
     struct frame *waiting, **waiting_tail;
     uint64_t waiting_since_ns;
@@ -31,6 +33,7 @@ struct rpc_server {
     void (*accepted)(struct rpc_conn *c, void *data);
     void *data;
     bool closed;
+    struct key_id key; /* None: it speaks no TLS. */
     struct rpc_server *next;
 };
 
@@ -38,6 +41,8 @@ struct rpc_server {
 struct rpc_conn *conn_new(struct process *owner, const struct rpc_handlers *handlers, void *data,
                           unsigned user_timeout_ms);
 void server_conns_close(struct rpc_server *s);
+/* tls.c: `dialled` shows `key`, and `accepted` the key of its server. */
+void tls_shake_hands(struct rpc_conn *dialled, const struct key_id *key, struct rpc_conn *accepted);
 /* rpc_connect.c */
 void servers_of_process_close(struct process *p);
 void servers_release(void);
