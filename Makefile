@@ -23,6 +23,9 @@ ifeq ($(MODE),debug)
 CFLAGS   += -g1 -O1 -fsanitize=address,undefined -fno-sanitize-recover=undefined
 CPPFLAGS += -DFULL_TABLE_LOG2=5U
 LDFLAGS  += -fsanitize=address,undefined
+else ifeq ($(MODE),fuzz)
+CFLAGS   += -g1 -O1 -fsanitize=fuzzer-no-link,address,undefined -fno-sanitize-recover=undefined
+LDFLAGS  += -fsanitize=address,undefined
 else ifeq ($(MODE),valgrind)
 CFLAGS   += -O1
 else
@@ -179,34 +182,21 @@ $(addprefix unit-,$(PARTS) cli clusapi):
 	LSAN_OPTIONS=suppressions=tests/lsan.supp:print_suppressions=0 \
 	    build/debug$(if $(filter-out gcc cc,$(CC)),-$(notdir $(CC)))/tests/$@
 
-# The fuzzers' targets over their corpora, without a fuzzer.
+# Each folder of tests/fuzz/corpus has its target tests/fuzz/NAME.c. corpus-NAME runs that over
+# files, without a fuzzer; fuzz-NAME is for MODE=fuzz. A target takes from the archive what it calls.
 CORPORA := $(patsubst tests/fuzz/corpus/%,%,$(wildcard tests/fuzz/corpus/*))
-$(BUILD)/tests/corpus-proplist: $(BUILD)/tests/fuzz/proplist.o $(BUILD)/tests/fuzz/run_corpus.o $(BASE)
+FUZZED  := $(BUILD)/tests/fuzzed.a
+LIBS_FUZZED = -Wl,--as-needed $(LIBS_NODE) $(LIBS_NET) $(LIBS_TLS) -lexpat $(LIBS_BASE)
+$(FUZZED): $(NODE) $(CONSENSUS) $(RESOURCES) $(GROUPMGR) $(NET) $(BASE) \
+           $(call objects,tests/fuzz/fuzz.c $(addprefix resources/types/ocf/,describe.c metadata.c))
+	$(Q)rm -f $@ && $(AR) qcsT $@ $^
+$(CORPORA:%=$(BUILD)/tests/corpus-%): $(BUILD)/tests/corpus-%: \
+        $(BUILD)/tests/fuzz/%.o $(BUILD)/tests/fuzz/run_corpus.o $(FUZZED)
 	@$(if $(V),,echo "  LINK  $@")
-	$(Q)$(CC) $(LDFLAGS) -o $@ $^ $(LIBS_BASE)
-$(BUILD)/tests/corpus-msgpack: $(BUILD)/tests/fuzz/msgpack.o $(BUILD)/tests/fuzz/run_corpus.o $(BASE) \
-                               $(call objects,net/msgpack.c net/msgpack_scan.c)
+	$(Q)$(CC) $(LDFLAGS) -o $@ $^ $(LIBS_FUZZED)
+$(CORPORA:%=$(BUILD)/tests/fuzz-%): $(BUILD)/tests/fuzz-%: $(BUILD)/tests/fuzz/%.o $(FUZZED)
 	@$(if $(V),,echo "  LINK  $@")
-	$(Q)$(CC) $(LDFLAGS) -o $@ $^ $(LIBS_CLIENT) $(LIBS_BASE)
-
-$(BUILD)/tests/corpus-command $(BUILD)/tests/corpus-apply: $(BUILD)/tests/corpus-%: \
-        $(BUILD)/tests/fuzz/%.o $(BUILD)/tests/fuzz/run_corpus.o $(GROUPMGR) $(BASE) \
-        $(call objects,net/msgpack.c net/msgpack_scan.c)
-	@$(if $(V),,echo "  LINK  $@")
-	$(Q)$(CC) $(LDFLAGS) -o $@ $^ $(LIBS_CLIENT) $(LIBS_BASE)
-$(BUILD)/tests/corpus-type: $(BUILD)/tests/fuzz/type.o $(BUILD)/tests/fuzz/run_corpus.o $(BASE) \
-                            $(call objects,$(TYPES_DATA) net/msgpack.c net/msgpack_scan.c)
-	@$(if $(V),,echo "  LINK  $@")
-	$(Q)$(CC) $(LDFLAGS) -o $@ $^ $(LIBS_CLIENT) $(LIBS_BASE)
-$(BUILD)/tests/corpus-expression: $(BUILD)/tests/fuzz/expression.o $(BUILD)/tests/fuzz/run_corpus.o $(BASE) \
-                                  $(call objects,groupmgr/state/expression.c)
-	@$(if $(V),,echo "  LINK  $@")
-	$(Q)$(CC) $(LDFLAGS) -o $@ $^ $(LIBS_BASE)
-$(BUILD)/tests/corpus-token $(BUILD)/tests/corpus-proof: $(BUILD)/tests/corpus-%: \
-        $(BUILD)/tests/fuzz/%.o $(BUILD)/tests/fuzz/run_corpus.o $(BASE) \
-        $(call objects,$(addprefix net/,token.c proof.c proof_params.c address.c msgpack.c msgpack_scan.c))
-	@$(if $(V),,echo "  LINK  $@")
-	$(Q)$(CC) $(LDFLAGS) -o $@ $^ $(LIBS_CLIENT) $(LIBS_TLS) $(LIBS_BASE)
+	$(Q)$(CC) $(LDFLAGS) -fsanitize=fuzzer -o $@ $^ $(LIBS_FUZZED)
 
 .PHONY: test tests-build
 tests-build: build faults-build $(UNITS) $(addprefix $(BUILD)/tests/corpus-,$(CORPORA)) $(BUILD)/tests/play-scenarios \
@@ -261,12 +251,12 @@ valgrind:
 	@$(MAKE) --no-print-directory -j$$(nproc) MODE=valgrind tests-build
 	@scripts/valgrind
 
-# `make fuzz`: each fuzzer for SECONDS; new inputs and findings go to build/fuzz.
-SECONDS_EACH = $(or $(SECONDS),60)
+# `make fuzz`: each fuzzer for SECONDS, or all of them within TOTAL seconds, on one core. New inputs
+# and findings go to build/fuzz.
 .PHONY: fuzz
 fuzz:
 	@scripts/deps --tests
-	@scripts/fuzz $(SECONDS_EACH) $(ONLY)
+	@scripts/fuzz $(if $(TOTAL),--total $(TOTAL),$(or $(SECONDS),60)) $(ONLY)
 
 # `make docker-test`: the cluster of docker-compose.yml under faults.
 .PHONY: docker-test
@@ -369,7 +359,7 @@ help:
 	@echo "make scenarios  the group manager's golden scenarios; ACCEPT=1 writes them anew"
 	@echo "make docker-test  three nodes and a witness in containers, under faults"
 	@echo "make valgrind   the unit tests under valgrind"
-	@echo "make fuzz       each fuzzer for SECONDS=60, or ONLY=one of tests/fuzz"
+	@echo "make fuzz       each fuzzer for SECONDS=60, or all in TOTAL=3600; ONLY=some of tests/fuzz"
 	@echo "make chaos      a real cluster broken at random for MINUTES=2; SEED= BACKEND= NODES=3 PROFILE="
 	@echo "make elections  a hundred changes of leader per profile, under load: no lease may be lost"
 	@echo "make model      the lease protocol and its weakened variants, with spin; ONLY=variant"

@@ -13,16 +13,7 @@
 #include "groupmgr/groupmgr.h"
 #include "net/msgpack.h"
 #include "tests/draft.h"
-
-int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
-
-#define MUST(claim)                                                               \
-    do {                                                                          \
-        if (!(claim)) {                                                           \
-            fprintf(stderr, "%s:%d: not true: %s\n", __FILE__, __LINE__, #claim); \
-            abort();                                                              \
-        }                                                                         \
-    } while (0)
+#include "tests/fuzz/fuzz.h"
 
 #define COUNT(array) (sizeof(array) / sizeof((array)[0]))
 

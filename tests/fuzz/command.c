@@ -11,16 +11,7 @@
 #include "base/error.h"
 #include "groupmgr/groupmgr.h"
 #include "net/msgpack.h"
-
-int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
-
-#define MUST(claim)                                                               \
-    do {                                                                          \
-        if (!(claim)) {                                                           \
-            fprintf(stderr, "%s:%d: not true: %s\n", __FILE__, __LINE__, #claim); \
-            abort();                                                              \
-        }                                                                         \
-    } while (0)
+#include "tests/fuzz/fuzz.h"
 
 static void write_command(const struct command *cmd, struct bytes *out)
 {

@@ -9,17 +9,7 @@
 #include "base/bytes.h"
 #include "base/memory.h"
 #include "groupmgr/state/expression.h"
-
-int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
-
-/* assert() would do, but must not depend on how the target is compiled. */
-#define MUST(claim)                                                               \
-    do {                                                                          \
-        if (!(claim)) {                                                           \
-            fprintf(stderr, "%s:%d: not true: %s\n", __FILE__, __LINE__, #claim); \
-            abort();                                                              \
-        }                                                                         \
-    } while (0)
+#include "tests/fuzz/fuzz.h"
 
 static const uint32_t *tokens_of(const struct expression *e)
 {

@@ -10,17 +10,7 @@
 #include "base/error.h"
 #include "base/proplist.h"
 #include "base/text.h"
-
-int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
-
-/* assert() would do, but must not depend on how the target is compiled. */
-#define MUST(claim)                                                               \
-    do {                                                                          \
-        if (!(claim)) {                                                           \
-            fprintf(stderr, "%s:%d: not true: %s\n", __FILE__, __LINE__, #claim); \
-            abort();                                                              \
-        }                                                                         \
-    } while (0)
+#include "tests/fuzz/fuzz.h"
 
 #define VALUES_MAX 64
 

@@ -5,17 +5,7 @@
 
 #include "net/msgpack.h"
 #include "resources/types/types.h"
-
-int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
-
-/* assert() would do, but must not depend on how the target is compiled. */
-#define MUST(claim)                                                               \
-    do {                                                                          \
-        if (!(claim)) {                                                           \
-            fprintf(stderr, "%s:%d: not true: %s\n", __FILE__, __LINE__, #claim); \
-            abort();                                                              \
-        }                                                                         \
-    } while (0)
+#include "tests/fuzz/fuzz.h"
 
 static bool decode(const uint8_t *data, size_t size, struct arena *a, struct type *ret)
 {
