@@ -152,12 +152,18 @@ def test_a_reboot_of_the_primary_hands_over(db):
 
 def test_after_a_power_cut_the_old_primary_is_rewound(db):
     primary, partner, third = db.roles()
-    with without_log(partner), without_log(third):
-        assert db.sql("SET synchronous_commit = local; INSERT INTO numbers VALUES (-1)",
-                      seconds=60) == []
-        primary.machine.cut_power()
+    # The machine's network namespace outlives the power cut, and its sockets go on sending what
+    # was not acknowledged. So the cut is made there, and stays until the machine is back.
+    primary.sh(f"""nft 'add table inet log_cut
+        add chain inet log_cut out {{ type filter hook output priority 0; }}
+        add rule inet log_cut out tcp sport 5432 ip daddr {partner.address} drop
+        add rule inet log_cut out tcp sport 5432 ip daddr {third.address} drop'""")
+    assert db.sql("SET synchronous_commit = local; INSERT INTO numbers VALUES (-1)",
+                  seconds=60) == []
+    primary.machine.cut_power()
     db.goes_on()
     power_on(primary)
+    primary.sh("nft delete table inet log_cut")
     db.is_whole()
     assert db.ask("SELECT count(*) FROM numbers WHERE n < 0", primary.address) == ["0"]
     assert "pg_rewind: Done" in primary.sh("cat /var/lib/holdfast/resources/copy-*.log")
