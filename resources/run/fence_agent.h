@@ -8,13 +8,11 @@
  * An agent may say that it has done something and be wrong. So the caller asks for the status
  * afterwards (node/fence.h).
  *
- * The agent is a child of this process in a session of its own. Starting it, feeding it and reading
- * it never block the loop. When its time is over, its process group is killed. When this process
- * dies, the kernel kills the agent (setpriv --pdeathsig): an agent must not go on switching power
- * when no one waits for it. Of its output only the last line is kept, at most FENCE_TEXT_MAX bytes
- * of it. The values of all parameters that may not be shown (base/secret.h) are struck out of that
- * line. If such a value is "file:/path", a thread of the pool reads that file first, within the
- * call's time. SIGPIPE must be ignored. Loop thread only.
+ * The agent runs as an errand (errand.h). When this process dies, the kernel kills the agent
+ * (setpriv --pdeathsig): an agent must not go on switching power when no one waits for it. Of its
+ * output only the last line is kept, at most FENCE_TEXT_MAX bytes of it. The values of all
+ * parameters that may not be shown (base/secret.h) are struck out of that line. If such a value
+ * is "file:/path", that file is read first, within the call's time. Loop thread only.
  *
  * The commands of a service, such as its CheckCommand, share no code with this (guardian.h). They
  * run under the service's guardian, which forks without libuv, and their output goes to the
