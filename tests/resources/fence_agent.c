@@ -258,3 +258,24 @@ Test(fence_agent, harmless_parameters_may_be_shown)
     cr_assert_not(secret_may_show("passwd"));
     cr_assert_not(secret_may_show("a_name_that_nobody_has_thought_of"));
 }
+
+Test(fence_agent, a_parameter_may_come_from_a_file)
+{
+    struct call c;
+    char value[100];
+
+    call_setup(&c);
+    snprintf(value, sizeof value, "file:%s/how", c.dir);
+    cr_assert_eq(call_run(&c, "off", value), FENCE_FAILED);
+    cr_assert_not_null(strstr(c.text, "/how"), "%s", c.text);
+
+    FILE *f = fopen(value + strlen("file:"), "w");
+    cr_assert(f != NULL && fputs("lie\n", f) >= 0 && fclose(f) == 0);
+    cr_assert_eq(call_run(&c, "off", value), FENCE_DONE);
+    cr_assert_eq(call_run(&c, "status", ""), FENCE_DONE); /* Still on: it was told to lie. */
+
+    cr_assert_eq(call_begin(&c, "off", value, NULL, NULL, 20000), 0);
+    fence_agent_cancel(c.agent);
+    call_teardown(&c);
+    cr_assert_eq(c.done, 3);
+}
