@@ -229,6 +229,15 @@ test-types:
 	    -p no:cacheprovider -n 2 --dist loadgroup tests/types tests/cluster/test_outcomes.py \
 	    tests/chaos/test_mixed.py
 
+# `make test-security`: identities, rights and limits, with the tests that take long. One at a time:
+# some of them measure.
+.PHONY: test-security
+test-security:
+	@scripts/deps --tests
+	@$(MAKE) --no-print-directory -j$$(nproc) MODE=release build faults-build
+	@HOLDFAST_TEST_LONG=1 HOLDFAST_TEST_MODE=release /usr/bin/python3 -m pytest -q -rfEs \
+	    -p no:cacheprovider tests/security
+
 # `make lint`: the linters, on what has changed (docs/internals/testing.md).
 .PHONY: lint
 lint:
@@ -351,6 +360,7 @@ help:
 	@echo "make run        save a guest on one of three fresh nodes, resume it on another"
 	@echo "make test       all tests that need no container engine"
 	@echo "make test-types  guests, agents, addresses, disks, containers, with the tests that take long"
+	@echo "make test-security  identities, rights and limits, with the tests that take long"
 	@echo "make test-kernel  out-of-memory killer, watchdogs, frozen disks, on Debian's kernel, emulated"
 	@echo "make lint       the linters, on what has changed; a part of make test"
 	@echo "make unit-PART  one part's unit tests: $(PARTS) cli clusapi"

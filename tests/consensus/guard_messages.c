@@ -456,6 +456,40 @@ Test(guard_messages, a_snapshot_that_comes_while_one_is_installed_is_dropped)
     fake_close(&f);
 }
 
+static bool has_room_for_100(uint64_t bytes, void *data)
+{
+    (void)data;
+    return bytes <= 100;
+}
+
+Test(guard_messages, a_snapshot_is_wanted_only_if_it_could_be_installed)
+{
+    struct raft_install_snapshot head = {.term = 4, .last_index = 9, .data.len = 100};
+    struct raft_io_snapshot_put req;
+    struct fake f;
+
+    fake_open(&f);
+    guard_ask_room(f.guard, has_room_for_100, NULL);
+    f.raft.current_term = 5;
+    cr_assert_not(guard_wants_snapshot(f.guard, &head), "from a deposed leader");
+    head.term = 5;
+    cr_assert(guard_wants_snapshot(f.guard, &head));
+    head.data.len++;
+    cr_assert_not(guard_wants_snapshot(f.guard, &head), "no room");
+    head.data.len--;
+    f.raft.snapshot.installing = true;
+    cr_assert_not(guard_wants_snapshot(f.guard, &head));
+    f.raft.snapshot.installing = false;
+    f.raft.trail.snapshot.index = 9;
+    cr_assert_not(guard_wants_snapshot(f.guard, &head), "installed already");
+    f.raft.trail.snapshot.index = 0;
+    fake_put(&f, &req, 10, 5);
+    cr_assert_not(guard_wants_snapshot(f.guard, &head), "one is being taken");
+    f.put_cb(f.put, 0);
+    cr_assert(guard_wants_snapshot(f.guard, &head));
+    fake_close(&f);
+}
+
 /* As libraft answers a snapshot of a former term. */
 static void answer_anything(struct raft_io *io, struct raft_message *m)
 {

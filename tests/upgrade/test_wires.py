@@ -1,0 +1,34 @@
+"""Nodes of the last release know only raft_uv's coding: today's speak it with them."""
+
+import contextlib
+
+import pytest
+
+from harness import Client, ask_all, wait_for
+from mixed import NEW, OLD, Mixed
+from test_large_state import TEXT, change_texts, snapshots
+
+pytestmark = pytest.mark.skipif(not (OLD / "built").exists(), reason="make upgrade builds it")
+
+
+@pytest.mark.parametrize("sender, receiver", [(NEW, OLD), (OLD, NEW)], ids=["to-old", "to-new"])
+def test_a_snapshot_goes_between_the_versions(sender, receiver):
+    with Mixed() as c, contextlib.closing(Client(c)) as client:
+        for name in ("n1", "n2"):
+            c.restart(name, sender)
+        c.of(OLD, "stop", "n3")
+        assert client.change("group.create", name="large") == 0
+        for i in range(8):
+            assert client.change("resource.create", name=f"r{i}", group="large", type="process",
+                                 properties={"CommandLine": "a" * TEXT}) == 0
+        # After a snapshot 16 MiB of the log are kept: after the second n3 is too far behind.
+        for letter in "bc" * 200:
+            if min(snapshots(c, "n1"), snapshots(c, "n2")) > 1:
+                break
+            change_texts(client, range(8), letter)
+        else:
+            pytest.fail("no snapshots are taken")
+        c.start("n3", receiver)
+        wait_for(lambda: len({d["objects"] for d in ask_all(c, "cluster.digest").values()}) == 1)
+        assert [*(c.dir / "n3").rglob("snapshot-*")] and not snapshots(c, "n3"), "it was sent one"
+        assert not c.diverged()
