@@ -142,10 +142,10 @@ void connections_replace_send(struct consensus *c)
     c->io.send = io_send;
 }
 
-void consensus_accept(struct consensus *c, struct rpc_conn *conn, struct rpc_request *request,
-                      const struct value *params)
+const char *consensus_accept(struct consensus *c, struct rpc_conn *conn,
+                             struct rpc_request *request, const struct value *params)
 {
-    transport_accept(c->transport, conn, request, params);
+    return transport_accept(c->transport, conn, request, params);
 }
 
 void consensus_judge_connections(struct consensus *c)

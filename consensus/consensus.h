@@ -253,9 +253,10 @@ uint32_t consensus_remove(struct consensus *c, uint32_t id);
 bool consensus_is_changing(const struct consensus *c);
 
 /* Handle the request of a peer on `conn` to be connected for raft ("raft.connect"): answer
- * `request` and take the connection over, or refuse. */
-void consensus_accept(struct consensus *c, struct rpc_conn *conn, struct rpc_request *request,
-                      const struct value *params);
+ * `request` and take the connection over, or refuse. Returns why the caller was refused, borrowed
+ * for the moment; NULL if it was taken, or is only to try again. */
+const char *consensus_accept(struct consensus *c, struct rpc_conn *conn,
+                             struct rpc_request *request, const struct value *params);
 /* Judge raft's connections again: call it when key_for() or refuse_key() may answer otherwise. Each
  * connection that is refused now is closed at once. One that was dialled with another key than
  * key_for() gives now, or with none, is replaced, and serves until its successor is there. May be

@@ -129,8 +129,8 @@ void transport_on_turn(struct transport *t)
     receipts_give(&t->receipts);
 }
 
-void transport_accept(struct transport *t, struct rpc_conn *conn, struct rpc_request *request,
-                      const struct value *params)
+const char *transport_accept(struct transport *t, struct rpc_conn *conn,
+                             struct rpc_request *request, const struct value *params)
 {
     struct handshake_caller caller = {0};
     struct bytes result = BYTES_INIT;
@@ -144,13 +144,14 @@ void transport_accept(struct transport *t, struct rpc_conn *conn, struct rpc_req
             transport_log_refusal(t, caller.id, "from", "by this node", fault);
         rpc_reply_error(request, code, fault);
         rpc_close_after_writes(conn);
-        return;
+        return fault;
     }
     handshake_write_answer(&t->config, params, &result);
     rpc_reply(request, &result);
     bytes_release(&result);
     inlet_open(t, conn, caller.id, caller.address, !handshake_keeps_rpc(params));
     outlets_hurry(t, caller.id);
+    return NULL;
 }
 
 void transport_judge(struct transport *t)

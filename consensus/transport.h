@@ -80,8 +80,8 @@ void transport_send(struct transport *t, struct raft_io_send *req,
 void transport_on_turn(struct transport *t);
 
 /* See consensus_accept(). */
-void transport_accept(struct transport *t, struct rpc_conn *conn, struct rpc_request *request,
-                      const struct value *params);
+const char *transport_accept(struct transport *t, struct rpc_conn *conn,
+                             struct rpc_request *request, const struct value *params);
 /* See consensus_judge_connections(). */
 void transport_judge(struct transport *t);
 

@@ -17,14 +17,14 @@ struct field {
     size_t offset; /* In struct raft_message. */
 };
 
-#define FIELD(member)                                  \
-    {                                                  \
-        _Generic(((struct raft_message *)0)->member,   \
-            bool: FIELD_BOOL,                          \
-            unsigned char: FIELD_U8,                   \
-            unsigned short: FIELD_U16,                 \
-            unsigned long long: FIELD_U64),            \
-            offsetof(struct raft_message, member)      \
+#define FIELD(member)                                     \
+    {                                                     \
+        _Generic(((struct raft_message *)0)->member, bool \
+                 : FIELD_BOOL, unsigned char              \
+                 : FIELD_U8, unsigned short               \
+                 : FIELD_U16, unsigned long long          \
+                 : FIELD_U64),                            \
+            offsetof(struct raft_message, member)         \
     }
 
 /* `version` must travel: without it, libraft counts the answer to a pre-vote as a vote
@@ -185,8 +185,9 @@ static bool entry_is_sound(const struct value *items)
     const struct value *data = &items[2];
     struct raft_configuration conf;
 
-    if (!is_between(&items[0], 1, UINT64_MAX) || !is_between(&items[1], RAFT_COMMAND, RAFT_CHANGE) ||
-        data->type != VALUE_BIN || data->len == 0 || data->len % 8 != 0)
+    if (!is_between(&items[0], 1, UINT64_MAX) ||
+        !is_between(&items[1], RAFT_COMMAND, RAFT_CHANGE) || data->type != VALUE_BIN ||
+        data->len == 0 || data->len % 8 != 0)
         return false;
     if (items[1].uint != RAFT_CHANGE)
         return true;

@@ -119,10 +119,13 @@ struct connection *connection_of(const struct request *r)
 void serve_raft(const struct request *r)
 {
     struct rpc_conn *conn = rpc_request_conn(r->rpc);
+    struct connection *c = connection_of(r);
+    const char *refusal = consensus_accept(r->api->consensus, conn, r->rpc, r->params);
 
-    connection_end(connection_of(r));
+    if (refusal != NULL)
+        api_journal(r, JOURNAL_REFUSAL, refusal);
+    connection_end(c);
     rpc_conn_set_user(conn, NULL);
-    consensus_accept(r->api->consensus, conn, r->rpc, r->params);
 }
 
 static const struct rpc_handlers handlers = {

@@ -148,12 +148,10 @@ Test(wire, a_configuration_that_is_cut_short_is_refused)
 
 static struct value *first_piece(size_t total, size_t len)
 {
-    struct raft_message m = {.type = RAFT_INSTALL_SNAPSHOT,
-                             .install_snapshot = {.term = 3,
-                                                  .last_index = 9,
-                                                  .last_term = 2,
-                                                  .conf_index = 5,
-                                                  .data = {"12345678", 8}}};
+    struct raft_message m = {
+        .type = RAFT_INSTALL_SNAPSHOT,
+        .install_snapshot = {
+            .term = 3, .last_index = 9, .last_term = 2, .conf_index = 5, .data = {"12345678", 8}}};
     struct bytes b = BYTES_INIT;
 
     cr_assert_eq(raft_configuration_add(&m.install_snapshot.conf, 4, "four:1", RAFT_VOTER), 0);

@@ -6,7 +6,6 @@
 #include "consensus/lent_socket.h"
 #include "consensus/transport_private.h"
 #include "net/rpc.h"
-#include "net/tls.h"
 #include "tests/sim/process.h"
 #include "tests/sim/raft_io.h"
 #include "tests/sim/socket.h"
@@ -95,18 +94,5 @@ void lent_socket_end(struct lent_socket *s)
 void lent_socket_discard(uv_stream_t *stream)
 {
     (void)stream;
-    abort();
-}
-
-/* Weak: they yield to a simulation of TLS. */
-__attribute__((weak)) const struct tls_peer *rpc_conn_tls(const struct rpc_conn *c)
-{
-    (void)c;
-    return NULL;
-}
-
-__attribute__((weak)) const struct key_id *tls_key_id(const struct tls_key *k)
-{
-    (void)k;
     abort();
 }
