@@ -471,6 +471,7 @@ bench:
 # tests/sim puts in the place of libuv, sockets, disk and clocks.
 SIM_PRODUCT := $(filter-out base/memory.c base/clock.c base/log.c base/reset_mark.c base/dying_mark.c base/forked.c base/heap_copy.c base/aside.c base/log_file.c base/log_line.c base/log_writer.c,$(wildcard base/*.c)) \
     $(call sources,groupmgr) net/msgpack.c net/msgpack_scan.c net/address.c net/voucher.c \
+    $(addprefix net/,guest.c proof.c proof_file.c proof_params.c token.c) \
     $(filter-out %/acked.c %/aio.c %/disk_check.c %/segments.c %/room.c %/lent_socket.c %/heap.c %/history.c,$(wildcard consensus/*.c)) \
     $(filter-out $(addprefix node/,main.c config.c config_keys.c mark_store.c notify.c hangup.c daemon_supervisor.c own_id.c farewell.c peers_file.c peer_ids.c container.c doubt.c loop_gap.c aio_room.c machine_id.c own_name.c installed.c driver_query.c api/resource_logs.c log_keeper.c),$(call sources,node)) \
     $(addprefix resources/,fence_metadata.c monitor_link.c monitor_orders.c monitor_protocol.c) $(TYPES_DATA) \
@@ -503,7 +504,7 @@ $(BUILD)/sim/groupmgr/rules/rescue.o: CPPFLAGS += -DGROUPS_A_TURN=2
 $(BUILD)/sim/node/executor_looks.o: CPPFLAGS += -DLOOKS_A_TURN=5
 $(BUILD)/sim/consensus/guard_messages.o $(BUILD)/sim/consensus/parts.o: CPPFLAGS += -DPART_BYTES=2000
 $(BUILD)/sim/consensus/pieces.o: CPPFLAGS += -DPIECE_BYTES=700
-$(BUILD)/sim/node/own_id.o $(BUILD)/sim/node/data_dir.o $(BUILD)/sim/node/recovery.o \
+$(BUILD)/sim/node/own_id.o $(BUILD)/sim/node/own_join.o $(BUILD)/sim/node/data_dir.o $(BUILD)/sim/node/recovery.o \
     $(BUILD)/sim/node/key_store.o \
     $(BUILD)/tests/sim/folder.o $(BUILD)/tests/sim/wait.o: CPPFLAGS += -DSIM_FOLDER
 SIM_LIMITED := $(BUILD)/sim/groupmgr/state/session.o $(BUILD)/sim/groupmgr/restore.o \

@@ -22,6 +22,8 @@ struct catalog;
 struct consensus;
 struct fence;
 struct keyring;
+struct credential;
+struct founding;
 struct marks;
 struct peers;
 struct pulse;
@@ -42,6 +44,8 @@ struct api_config {
     unsigned lease_ms;
     const struct config *file; /* Configuration that this node was started with. */
     struct keyring *keyring;
+    const struct credential *credential; /* Of the configuration file: credential.h. */
+    struct founding *founding;
     struct replica *replica;
     struct loop_gap *gap;
     const struct aio_room *aio_room;

@@ -372,6 +372,11 @@ void config_print(const struct config *c, FILE *to)
     }
     fprintf(to, "node.address = %s%s\ncluster.name = %s\n", self->address, role_suffix(self),
             c->cluster);
+    if (c->secret != NULL)
+        fprintf(to, "cluster.secret = %s\n", c->secret);
+    if (c->tls.key != NULL)
+        fprintf(to, "tls.authority = %s\ntls.certificate = %s\ntls.key = %s\n", c->tls.authority,
+                c->tls.certificate, c->tls.key);
     if (c->join != NULL) {
         fprintf(to, "cluster.join = %s\n", c->join);
         return;

@@ -104,7 +104,7 @@ void config_release(struct config *c);
 
 /* Print what the file says, one KEY = VALUE a line, as `holdfastd --print` shows it to programs:
  * [node] name, data, socket, log, listen and address (with its role, as in a peer), [cluster] name,
- * join and peers. Keys that are not given and have no default are left out. */
+ * secret, join and peers, and [tls]. Keys that are not given and have no default are left out. */
 void config_print(const struct config *c, FILE *to);
 
 /* This node among the peers; NULL if it is not among them. */

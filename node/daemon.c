@@ -8,6 +8,7 @@
 #include "base/error.h"
 #include "base/log.h"
 #include "base/memory.h"
+#include "node/credential.h"
 #include "node/daemon_private.h"
 #include "node/farewell.h"
 #include "node/hangup.h"
@@ -34,6 +35,21 @@ static void recall_names(const struct daemon *d)
         if (d->config->peers[i].id != 0)
             replica_recall_name(d->replica, d->config->peers[i].id, d->config->peers[i].name);
     free(members);
+}
+
+static void open_founding(struct daemon *d)
+{
+    struct founding_config config = {.loop = &d->loop,
+                                     .config = d->config,
+                                     .credential = &d->credential,
+                                     .keyring = d->keyring,
+                                     .peers = d->peers,
+                                     .self = d->self,
+                                     .founders = d->joined.founders,
+                                     .expelled = daemon_on_expelled,
+                                     .data = d};
+
+    d->founding = founding_open(&config);
 }
 
 static void open_core(struct daemon *d)
@@ -77,6 +93,7 @@ static void open_core(struct daemon *d)
     d->relay = relay_open(&d->loop, d->self);
     relay_set_replica(d->relay, d->replica);
     d->peers = peers_open(&peers);
+    open_founding(d);
     marks.peers = d->peers;
     d->marks = marks_open(&marks);
     d->executor = executor_new(&d->loop, d->replica, d->relay, d->self);
@@ -166,6 +183,8 @@ static uint32_t open_api(struct daemon *d, char **ret_why)
                                 .aio_room = &d->aio_room,
                                 .keyring = d->keyring,
                                 .replica = d->replica,
+                                .credential = &d->credential,
+                                .founding = d->founding,
                                 .peers = d->peers,
                                 .marks = d->marks,
                                 .witness = config_self(d->config)->witness,
@@ -256,6 +275,7 @@ void daemon_close(struct daemon *d)
     relay_close(d->relay);
     exposure_close(d->exposure);
     marks_close(d->marks);
+    founding_close(d->founding);
     peers_close(d->peers);
     if (d->monitor != NULL)
         monitor_close(d->monitor);
@@ -282,6 +302,7 @@ static void free_all(struct daemon *d)
     relay_free(d->relay);
     marks_free(d->marks);
     mark_store_close(d->mark_store);
+    founding_free(d->founding);
     peers_free(d->peers);
     replica_free(d->replica);
     keyring_free(d->keyring);
@@ -331,7 +352,10 @@ void daemon_start(struct daemon *d, struct config *config)
     if (code == 0)
         code = keyring_open(config, &d->keyring, &why);
     if (code == 0)
-        code = own_id_find(config, d->folder, &d->joined, &why);
+        code = credential_of_file(config, &d->credential, &why);
+    if (code == 0)
+        code = own_id_find(config, d->folder, &(struct own_keys){&d->credential, d->keyring},
+                           &d->joined, &why);
     if (code == 0)
         code =
             recovery_open(config->data_dir, d->folder, config->timing.lease_ms, &d->recovery, &why);

@@ -16,6 +16,7 @@
 #include "node/executor.h"
 #include "node/exposure.h"
 #include "node/fence.h"
+#include "node/founding.h"
 #include "node/key_announcer.h"
 #include "node/keyring.h"
 #include "node/log_keeper.h"
@@ -60,6 +61,8 @@ struct daemon {
     struct members *members;
     struct space *space;
     struct log_keeper *log_keeper;
+    struct credential credential;
+    struct founding *founding;
     struct joined joined;
     struct node_label label; /* Last result of daemon_label_of(). */
     struct recovery recovery;

@@ -171,8 +171,16 @@ uint64_t daemon_own_origin(void *data)
     return marks_origin(d->marks);
 }
 
+static bool awaits_founder(uint32_t id, const char **ret_refusal, void *data)
+{
+    const struct daemon *d = data;
+
+    return founding_awaits(d->founding, id, ret_refusal);
+}
+
 void daemon_set_peers_callbacks(struct peers_config *config)
 {
+    config->withholds = awaits_founder;
     config->origin = daemon_own_origin;
     config->address_of = daemon_address_of;
     config->label_of = daemon_label_of;

@@ -228,6 +228,11 @@ uint32_t keyring_found_secured(struct keyring *k)
     return code;
 }
 
+bool keyring_awaits_founder(const struct keyring *k, uint32_t id)
+{
+    return k->now.list.secured && key_list_is_unclaimed(&k->now.list, id);
+}
+
 const char *keyring_add_founder(struct keyring *k, uint32_t id, const struct key_id *key)
 {
     const struct key_entry *e = key_list_find(&k->now.list, id);

@@ -100,6 +100,8 @@ bool keyring_rekey(struct keyring *k, keyring_rekeyed done, void *data);
 
 /* Begin secured, as a founder with an empty folder; blocks. Returns 0 or a code. */
 uint32_t keyring_found_secured(struct keyring *k);
+/* Return whether the cluster is secured, and `id` has no key and may still claim one. */
+bool keyring_awaits_founder(const struct keyring *k, uint32_t id);
 /* Note that founder `id` has `key`: it has proved the founders' secret. Returns NULL, or why it is
  * refused: that id has another key, or was evicted. */
 const char *keyring_add_founder(struct keyring *k, uint32_t id, const struct key_id *key);

@@ -3,7 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base/text.h"
+#include "net/proof.h"
 #include "node/config.h"
 #include "node/keyring_private.h"
 
@@ -133,37 +133,13 @@ bool keyring_is_departing(const struct keyring *k, uint32_t id)
     return k->now.list.secured && e != NULL && e->standing == KEY_DEPARTING;
 }
 
-/* Return whether the common name in `subject` (RFC 4514) is `name`. */
-static bool is_named(const char *subject, const char *name)
-{
-    char part[NAME_BYTES_MAX + sizeof "CN="];
-    size_t len = 0;
-
-    for (const char *at = subject;; at++) {
-        if (*at == '\0' || *at == ',' || *at == '+') {
-            if (len >= strlen("CN=") && len < sizeof part && memcmp(part, "CN=", 3) == 0) {
-                part[len] = '\0';
-                return name_equal(part + strlen("CN="), name);
-            }
-            if (*at == '\0')
-                return false;
-            len = 0;
-            continue;
-        }
-        if (at[0] == '\\' && at[1] != '\0')
-            at++;
-        if (len < sizeof part)
-            part[len++] = *at;
-    }
-}
-
 /* Take a founder without a listed key on the word of the company's authority. */
 static bool admit_founder(struct keyring *k, uint32_t id, const struct tls_peer *peer)
 {
     const struct config *c = k->config;
 
     for (unsigned i = 0; peer->subject != NULL && i < c->peer_count; i++) {
-        if (c->peers[i].id != id || !is_named(peer->subject, c->peers[i].name) ||
+        if (c->peers[i].id != id || !proof_is_vouched_as(peer, c->peers[i].name) ||
             !key_list_is_unclaimed(&k->now.list, id))
             continue;
         k->dirty = key_list_add(&k->now.list, &(struct key_entry){id, KEY_FOUNDER, {peer->key}}) ||
@@ -209,6 +185,11 @@ const char *keyring_refuse(struct keyring *k, uint32_t id, const struct tls_peer
                    key_id_brief(&peer->key).text, holder, id);
     if (take_vouchers(k, id, &peer->key, vouchers) || admit_founder(k, id, peer))
         return NULL;
+    if (k->config->secret != NULL && keyring_awaits_founder(k, id))
+        return say(k,
+                   "this cluster is secured, and node %u has not proved the founders' secret: a "
+                   "founder needs the same `[cluster] secret` as the others, from its first start",
+                   id);
     return say(k,
                "the key %s is not listed for node %u. If that node was evicted or has lost its "
                "data folder, it needs a token from `holdfast node invite`",

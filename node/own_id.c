@@ -7,29 +7,20 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
 #include <unistd.h>
 
 #include "base/bytes.h"
 #include "base/digest.h"
 #include "base/error.h"
-#include "base/log.h"
 #include "base/memory.h"
 #include "base/text.h"
-#include "net/client.h"
-#include "net/msgpack.h"
+#include "node/credential.h"
 #include "node/data_dir.h"
-#include "node/notify.h"
+#include "node/keyring.h"
+#include "node/own_join.h"
 #include "node/small_file.h"
 
 static const char record_name[] = "member";
-
-enum {
-    CONNECT_MS = 2000,
-    CALL_MS = 15000,
-    PAUSE_MS = 300,
-    PAUSE_EXISTS_MS = 5000, /* While the name is taken: only an operator can help. */
-};
 
 bool own_id_admits(const struct joined *j, uint32_t id, const char *disk)
 {
@@ -134,112 +125,6 @@ static uint32_t check_founding(const struct config *c, const char *mark, char **
     return ERROR_FILE_CORRUPT;
 }
 
-/* --------------------------------------------------------------------- asking */
-
-static void write_request(const struct config *c, const char *disk, struct bytes *out)
-{
-    const struct config_peer *self = config_self(c);
-    struct msgpack_sink m;
-
-    msgpack_sink_init(&m, out);
-    sink_map(&m.sink, 8);
-    sink_kv_str(&m.sink, "cluster", c->cluster_given);
-    sink_kv_str(&m.sink, "name", c->node);
-    sink_kv_str(&m.sink, "address", self->address);
-    sink_kv_str(&m.sink, "disk", disk);
-    sink_kv_bool(&m.sink, "witness", self->witness);
-    sink_kv_uint(&m.sink, "lease_ms", c->timing.lease_ms);
-    sink_kv_uint(&m.sink, "level", c->functional_level);
-    sink_kv_uint(&m.sink, "level_min", LEVEL_MIN);
-}
-
-static bool read_answer(const struct value *v, struct joined *ret)
-{
-    const struct value *members = value_get_array(v, "members");
-    struct joined j = {0};
-    const char *disk;
-
-    if (!value_get_u32(v, "id", &j.id) || j.id == 0 || members == NULL || members->len == 0 ||
-        members->len > NODES_MAX)
-        return false;
-    value_get_u32(v, "epoch", &j.epoch);
-    for (; j.count < members->len; j.count++) {
-        if (!value_get_u32(&members->items[j.count], "id", &j.members[j.count].id) ||
-            !value_get_str(&members->items[j.count], "disk", DISK_BYTES_MAX - 1, &disk))
-            return false;
-        strcpy(j.members[j.count].disk, disk); /* Bounded by DISK_BYTES_MAX. */
-    }
-    *ret = j;
-    return true;
-}
-
-/* Ask one member. Returns 0; or a code, with what the member or the network said in `why`. */
-static uint32_t ask(const char *seed, const struct bytes *request, struct joined *ret,
-                    char why[400])
-{
-    struct arena a = {0};
-    struct address address;
-    struct client *client = NULL;
-    const struct value *result;
-    const char *message = "";
-    char *text = NULL;
-
-    if (address_parse(seed, 0, &address) != 0)
-        return ERROR_INVALID_PARAMETER;
-    uint32_t code = client_open(&address, CONNECT_MS, &client, &text);
-    if (code == 0)
-        code = client_call(client, "peer.join", request, CALL_MS, &a, &result, &message);
-    bool good = code == 0 && read_answer(result, ret);
-    if (!good)
-        snprintf(why, 400, "%s: %s%s%s", seed,
-                 code == 0 ? "its answer is malformed" : error_text(code),
-                 message != NULL && message[0] != '\0' ? ": " : "", message != NULL ? message : "");
-    client_close(client);
-    free(text);
-    arena_release(&a);
-    return good ? 0 : code != 0 ? code : ERROR_INVALID_DATA;
-}
-
-static uint32_t ask_all(const struct config *c, const struct bytes *request, struct joined *ret,
-                        char why[400])
-{
-    char *copy = xstrdup(c->join);
-    char *rest = copy;
-    char *word;
-    uint32_t code = ERROR_INVALID_PARAMETER;
-
-    while (code != 0 && (word = strsep(&rest, " \t,")) != NULL)
-        if (word[0] != '\0')
-            code = ask(word, request, ret, why);
-    free(copy);
-    return code;
-}
-
-static void ask_until_answered(const struct config *c, const char *disk, struct joined *ret)
-{
-    struct bytes request = BYTES_INIT;
-    char why[400] = "", told[400] = "";
-    uint32_t code;
-
-    write_request(c, disk, &request);
-    log_info("join", "asking %s to let this node join cluster %s", c->join, c->cluster);
-    while ((code = ask_all(c, &request, ret, why)) != 0) {
-        unsigned ms = code == ERROR_CLUSTER_NODE_EXISTS ? PAUSE_EXISTS_MS : PAUSE_MS;
-        struct timespec pause = {.tv_sec = ms / 1000, .tv_nsec = ms % 1000 * 1000000L};
-        if (strcmp(why, told) != 0) {
-            char status[sizeof why + 32];
-            snprintf(status, sizeof status, "STATUS=not a member yet: %s", why);
-            log_warn("join", "not yet: %s; asking again", why);
-            notify_state("READY=1"); /* The boot of this machine must not wait for the others. */
-            notify_state(status);
-        }
-        strcpy(told, why);
-        nanosleep(&pause, NULL);
-    }
-    log_info("join", "this node is number %" PRIu32 " of cluster %s", ret->id, c->cluster);
-    bytes_release(&request);
-}
-
 /* ---------------------------------------------------------------------- finding */
 
 /* Store the epoch of the cluster. Do this before writing the record of having joined: a node that
@@ -261,8 +146,23 @@ static uint32_t take_epoch(const struct config *c, struct data_dir *folder, uint
     return ERROR_INVALID_STATE;
 }
 
-uint32_t own_id_find(struct config *config, struct data_dir *folder, struct joined *ret,
-                     char **ret_why)
+/* Let a new cluster begin secured, if the file or `holdfast cluster create` asks for that. Do this
+ * before writing the record: a node that has the record is not new. */
+static uint32_t found_secured(const struct config *c, const struct own_keys *keys, char **ret_why)
+{
+    char *mark = small_file_read(c->data_dir, "found");
+    bool wanted = keys->credential->kind != PROOF_NONE ||
+                  (mark != NULL && strncmp(mark, "secured", strlen("secured")) == 0);
+    uint32_t code = wanted ? keyring_found_secured(keys->keyring) : 0;
+
+    free(mark);
+    if (code != 0)
+        *ret_why = xasprintf("cannot write the keys in %s: %s", c->data_dir, error_text(code));
+    return code;
+}
+
+uint32_t own_id_find(struct config *config, struct data_dir *folder, const struct own_keys *keys,
+                     struct joined *ret, char **ret_why)
 {
     struct config_peer *self = (struct config_peer *)config_self(config);
     char *mark = xasprintf("%s/rejoin", config->data_dir);
@@ -279,11 +179,13 @@ uint32_t own_id_find(struct config *config, struct data_dir *folder, struct join
         }
     } else if ((code = check_emptied(config, mark, ret_why)) == 0 &&
                (code = check_founding(config, found, ret_why)) == 0) {
-        if (config->join != NULL)
-            ask_until_answered(config, data_dir_disk(folder), &j);
-        else
+        if (config->join != NULL) {
+            own_join(config, data_dir_disk(folder), keys, &j);
+            code = take_epoch(config, folder, j.epoch, ret_why);
+        } else {
             j = (struct joined){.id = self->id, .founders = founders_of(config)};
-        code = take_epoch(config, folder, j.epoch, ret_why);
+            code = found_secured(config, keys, ret_why);
+        }
         if (code == 0)
             code = record_write(config->data_dir, &j);
         if (code != 0 && *ret_why == NULL)
@@ -296,6 +198,7 @@ uint32_t own_id_find(struct config *config, struct data_dir *folder, struct join
     free(found);
     if (code != 0)
         return code;
+    credential_forget_token(config);
     self->id = j.id;
     *ret = j;
     return 0;

@@ -25,14 +25,21 @@ static struct peer *peer_of(struct peers *ps, uint32_t id)
     return p;
 }
 
+static bool is_withheld(const struct peers *ps, uint32_t id, const char **ret_refusal)
+{
+    return ps->config.withholds != NULL && ps->config.withholds(id, ret_refusal, ps->config.data);
+}
+
 struct rpc_conn *peers_get(struct peers *ps, uint32_t id)
 {
+    const char *refusal;
+
     assert(id != 0 && id != ps->config.id);
     if (ps->closing)
         return NULL;
     struct peer *p = peer_of(ps, id);
     if ((p->current == NULL || p->outdated) && p->coming == NULL &&
-        uv_now(ps->config.loop) >= p->retry_at_ms)
+        uv_now(ps->config.loop) >= p->retry_at_ms && !is_withheld(ps, id, &refusal))
         peer_dial(p);
     return p->current != NULL ? p->current->conn : NULL;
 }
@@ -96,6 +103,10 @@ const char *peers_version(const struct peers *ps, uint32_t id)
 
 const char *peers_refusal(const struct peers *ps, uint32_t id)
 {
+    const char *refusal;
+
+    if (is_withheld(ps, id, &refusal))
+        return refusal;
     for (const struct peer *p = ps->list; p != NULL; p = p->next)
         if (p->id == id)
             return p->refusal;

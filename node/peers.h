@@ -60,6 +60,9 @@ struct peers_config {
     /* A member says that this node is no longer a member: it was evicted, or left behind in a
      * former epoch. */
     void (*expelled)(const char *message, void *data);
+    /* Return whether the node is not to be dialled yet; *ret_refusal is then what peers_refusal()
+     * gives. See founding_awaits(). May be NULL. */
+    bool (*withholds)(uint32_t id, const char **ret_refusal, void *data);
     /* A connection became usable. */
     void (*connected)(uint32_t id, void *data);
     void *data;

@@ -57,6 +57,9 @@ uint32_t build_dependencies(struct building *b);
 uint32_t build_maintenance(struct building *b);
 uint32_t build_owner(struct building *b);
 
+uint32_t build_invitation_create(struct building *b); /* invitation.c */
+uint32_t build_invitation_revoke(struct building *b);
+
 /* build_type.c: check and complete the properties in b->cmd by the resource's type. The first is
  * for a new resource of type `name`, the second for a resource that exists. */
 uint32_t build_by_new_type(struct building *b, const char *name);

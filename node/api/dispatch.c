@@ -60,6 +60,7 @@ void dispatch_request(struct rpc_conn *conn, struct rpc_request *rpc, const char
     char fault[PARAMS_FAULT_BYTES];
     uint32_t code;
 
+    c->caller.tls = rpc_conn_tls(conn);
     if (r.api->closing || r.api->consensus == NULL)
         rpc_reply_error(rpc, ERROR_NOT_READY,
                         "this node is starting or stopping: ask another one, or try again later");

@@ -28,6 +28,12 @@ void serve_recover(const struct request *r);
 void serve_follow(const struct request *r); /* follow.c: events are sent on it. */
 void serve_raft(const struct request *r);   /* server.c: raft takes it over. */
 
+/* Calls of guests (guest.h). */
+void serve_prove(const struct request *r); /* guest.c */
+void serve_found(const struct request *r); /* guest_calls.c */
+void serve_preview(const struct request *r);
+void serve_user_join(const struct request *r);
+
 /* Calls of other nodes. */
 void serve_hello(const struct request *r); /* peer.c */
 void serve_join(const struct request *r);  /* join.c */

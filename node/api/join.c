@@ -1,40 +1,19 @@
 /* peer.join: a machine with an empty folder asks to be a member; see node/own_id.h. */
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "base/error.h"
 #include "base/log.h"
-#include "base/memory.h"
 #include "consensus/consensus.h"
 #include "net/msgpack.h"
+#include "node/api/guest.h"
 #include "node/api/handlers.h"
 #include "node/api/private.h"
 #include "node/exposure.h"
+#include "node/keyring.h"
 #include "node/own_id.h"
 #include "node/relay.h"
 #include "node/replica.h"
-
-enum { TEXT_BYTES_MAX = 300, JOIN_MS = 12000 };
-
-struct joining {
-    struct api *api;
-    struct rpc_request *request;
-    char *name, *disk;
-};
-
-static void joining_free(struct joining *j)
-{
-    free(j->name);
-    free(j->disk);
-    free(j);
-}
-
-static void joining_refuse(struct joining *j, uint32_t code, const char *message)
-{
-    rpc_reply_error(j->request, code, message);
-    joining_free(j);
-}
 
 static void sink_member(struct sink *s, uint32_t id, const char *disk)
 {
@@ -91,100 +70,132 @@ static void sink_members(const struct api *a, const struct node *self, struct si
  * state now contains the new node. */
 static void joining_known(uint32_t code, void *data)
 {
-    struct joining *j = data;
-    const struct cluster *c = replica_cluster(j->api->config.replica);
-    const struct node *self = cluster_node_by_name(c, j->name);
+    struct guest *g = data;
+    const struct cluster *c = replica_cluster(g->api->config.replica);
+    const struct node *self = cluster_node_by_name(c, g->name);
+    bool has_key = g->claim.kind != PROOF_NONE;
     struct bytes result = BYTES_INIT;
     struct msgpack_sink m;
 
-    if (code == 0 && (self == NULL || strcmp(self->disk, j->disk) != 0))
+    if (code == 0 && (self == NULL || strcmp(self->disk, g->disk) != 0))
         code = ERROR_CLUSTER_NODE_NOT_MEMBER; /* The node was evicted again meanwhile. */
     if (code != 0) {
-        joining_refuse(j, code, NULL);
+        guest_refuse(g, code, NULL);
         return;
     }
     msgpack_sink_init(&m, &result);
-    sink_map(&m.sink, 3);
+    sink_map(&m.sink, has_key ? 4 : 3);
     sink_kv_uint(&m.sink, "id", self->id);
     sink_kv_uint(&m.sink, "epoch", cluster_epoch(c));
-    sink_members(j->api, self, &m.sink);
-    rpc_reply(j->request, &result);
+    sink_members(g->api, self, &m.sink);
+    if (has_key) {
+        sink_str(&m.sink, "welcome");
+        keyring_write_welcome(g->api->config.keyring, self->id, &g->tls.key, &m.sink);
+    }
+    guest_answer(g, &result, arena_printf(&g->arena, "has joined as node %s", self->name));
     bytes_release(&result);
-    joining_free(j);
 }
 
 /* Refuse a machine that has a member's name and another data folder. Usually the machine is that
  * member, and has lost its folder. */
-static void refuse_namesake(struct joining *j)
+static void refuse_namesake(struct guest *g)
 {
-    const struct node *n = cluster_node_by_name(replica_cluster(j->api->config.replica), j->name);
+    const struct node *n = cluster_node_by_name(replica_cluster(g->api->config.replica), g->name);
     char text[400];
 
     if (n != NULL && n->state == NODE_DOWN)
-        exposure_on_last_word(j->api->config.exposure, n->id,
+        exposure_on_last_word(g->api->config.exposure, n->id,
                               "its data folder is empty: `holdfast node join --replace` there "
                               "brings it back");
     snprintf(text, sizeof text,
              "%.100s is a member with another data folder. If this machine is that member, and has "
              "lost the folder, run `holdfast node join --replace` here; if not, give this machine "
              "another name",
-             j->name);
-    joining_refuse(j, ERROR_CLUSTER_NODE_EXISTS, text);
+             g->name);
+    guest_refuse(g, ERROR_CLUSTER_NODE_EXISTS, text);
 }
 
 static void joining_done(uint32_t code, const struct reply *reply, void *data)
 {
-    struct joining *j = data;
+    struct guest *g = data;
 
     if (code != 0)
-        joining_refuse(j, code, NULL);
+        guest_refuse(g, code, NULL);
     else if (reply->code == ERROR_CLUSTER_NODE_EXISTS)
-        refuse_namesake(j);
+        refuse_namesake(g);
     else if (reply->code != 0)
-        joining_refuse(j, reply->code, reply->detail);
+        guest_refuse(g, reply->code, reply->detail);
     else
-        relay_read(j->api->config.relay, JOIN_MS, joining_known, j);
+        relay_read(g->api->config.relay, GUEST_CHANGE_MS, joining_known, g);
+}
+
+static void propose(struct guest *g)
+{
+    struct api *a = g->api;
+
+    if (g->claim.kind != PROOF_NONE) {
+        g->cmd.by = guest_author(g);
+        g->cmd.join.key = g->tls.key;
+    }
+    if (g->claim.kind == PROOF_TOKEN)
+        g->cmd.join.invitation = guest_invitation(g)->id;
+    g->cmd.join.highest_id = consensus_highest_id(a->consensus);
+    if (strncmp(a->joining, g->disk, sizeof a->joining - 1) != 0)
+        log_info("api", "%s at %s asks to join", g->name, g->cmd.join.address);
+    snprintf(a->joining, sizeof a->joining, "%s", g->disk);
+    relay_change(a->config.relay, &g->cmd, GUEST_CHANGE_MS, joining_done, g);
+}
+
+/* Get why the caller's file does not fit this cluster, or NULL. */
+static const char *file_fault(struct api *a, const char *cluster, uint32_t lease_ms)
+{
+    const char *fault = api_other_cluster(a, cluster);
+
+    if (fault == NULL && lease_ms != a->config.lease_ms &&
+        cluster_level(replica_cluster(a->config.replica)) < LIFE_FACTS_LEVEL)
+        return "lease_ms in its file differs from this cluster's: use the same [timing] there";
+    return fault;
 }
 
 void serve_join(const struct request *r)
 {
     const struct value *params = r->params;
-    struct api *a = r->api;
-    struct command cmd = {.kind = COMMAND_NODE_JOIN};
-    const char *cluster;
+    struct guest *g = guest_new(r);
+    const char *cluster, *address;
     uint32_t lease_ms;
     bool witness;
 
-    if (!value_get_str(params, "cluster", TEXT_BYTES_MAX, &cluster) ||
-        !value_get_str(params, "name", TEXT_BYTES_MAX, &cmd.name) ||
-        !value_get_str(params, "address", TEXT_BYTES_MAX, &cmd.join.address) ||
-        !value_get_str(params, "disk", TEXT_BYTES_MAX, &cmd.join.disk) ||
+    if (g == NULL)
+        return;
+    if (g->name == NULL || g->disk == NULL ||
+        !value_get_str(params, "cluster", GUEST_TEXT_BYTES_MAX, &cluster) ||
+        !value_get_str(params, "address", GUEST_TEXT_BYTES_MAX, &address) ||
         !value_get_bool(params, "witness", &witness) ||
         !value_get_u32(params, "lease_ms", &lease_ms)) {
-        rpc_reply_error(r->rpc, ERROR_INVALID_PARAMETER, "malformed peer.join");
+        guest_refuse(g, ERROR_INVALID_PARAMETER, "malformed peer.join");
         return;
     }
-    bool other_lease = lease_ms != a->config.lease_ms &&
-                       cluster_level(replica_cluster(a->config.replica)) < LIFE_FACTS_LEVEL;
-    const char *fault = api_other_cluster(a, cluster);
-    if (fault == NULL && other_lease)
-        fault = "lease_ms in its file differs from this cluster's: use the same [timing] there";
+    const char *fault = file_fault(r->api, cluster, lease_ms);
+    if (g->claim.kind == PROOF_NONE && keyring_is_secured(r->api->config.keyring))
+        fault = JOIN_NEEDS_TOKEN;
     if (fault != NULL) {
-        rpc_reply_error(r->rpc, ERROR_ACCESS_DENIED, fault);
+        guest_refuse(g, ERROR_ACCESS_DENIED, fault);
         return;
     }
-    cmd.join.flags = witness ? NODE_UP_WITNESS : 0;
+    /* The state refuses a caller without a proof if the cluster is secured meanwhile. */
+    g->cmd = (struct command){.kind = COMMAND_NODE_JOIN, .name = g->name};
+    g->cmd.join.disk = g->disk;
+    g->cmd.join.address = arena_printf(&g->arena, "%s", address);
+    g->cmd.join.flags = witness ? NODE_UP_WITNESS : 0;
     /* Builds that do not know functional levels send neither `level` nor `level_min`. */
-    value_get_u32(params, "level", &cmd.join.levels.max);
-    value_get_u32(params, "level_min", &cmd.join.levels.min);
-    cmd.join.highest_id = consensus_highest_id(a->consensus);
-    struct joining *j = xcalloc(1, sizeof *j);
-    j->api = a;
-    j->request = r->rpc;
-    j->name = xstrdup(cmd.name);
-    j->disk = xstrdup(cmd.join.disk);
-    if (strncmp(a->joining, cmd.join.disk, sizeof a->joining - 1) != 0)
-        log_info("api", "%s at %s asks to join", cmd.name, cmd.join.address);
-    snprintf(a->joining, sizeof a->joining, "%s", cmd.join.disk);
-    relay_change(a->config.relay, &cmd, JOIN_MS, joining_done, j);
+    value_get_u32(params, "level", &g->cmd.join.levels.max);
+    value_get_u32(params, "level_min", &g->cmd.join.levels.min);
+    if (g->claim.kind == PROOF_NONE) {
+        propose(g);
+        return;
+    }
+    if (value_is_true(params, "replace") &&
+        cluster_level(replica_cluster(r->api->config.replica)) >= ACCESS_LEVEL)
+        g->cmd.join.flags |= NODE_JOIN_REPLACE;
+    guest_admit(g, INVITE_NODE, propose);
 }

@@ -22,5 +22,6 @@ uint32_t answer_fences(const struct query *q, const struct view *v, struct sink 
 uint32_t answer_events(const struct query *q, const struct view *v, struct sink *s);
 uint32_t answer_why(const struct query *q, const struct view *v, struct sink *s);
 uint32_t answer_types(const struct query *q, const struct view *v, struct sink *s);
+uint32_t answer_invitations(const struct query *q, const struct view *v, struct sink *s);
 
 #endif

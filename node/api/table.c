@@ -28,6 +28,8 @@
 #define SPEAKER                                                                   \
     TEXT("cluster"), INTEGER("id"), INTEGER("to"), TEXT("disk"), TEXT("address"), \
         INTEGER("epoch"), INTEGER("founders"), INTEGER("origin")
+#define CLAIM BYTES("invitation"), BYTES("secret"), BOOL("authority")
+#define GUEST CLAIM, BYTES("proof")
 
 /* Handlers. BUILD: the call becomes a command; ANSWER: it reads the state. */
 #define BUILD_ONLY(kind, builder) .command = COMMAND_##kind, .build = build_##builder
@@ -141,6 +143,15 @@ static const struct method methods[] = {
 
     CALL("whatif.run", READ, READS, SERVE(whatif), NEEDS(LIST, "steps"), INTEGER("horizon_ms")),
 
+    CALL("invitation.create", FULL, CHANGES, BUILD(INVITATION_CREATE, invitation_create), NAME,
+         NEEDS(TEXT, "role"), NEEDS(TEXT, "id"), NEEDS(BYTES, "guest_digest"),
+         NEEDS(BYTES, "member_key"), INTEGER("valid_s")),
+    CALL("invitation.list", READ, READS, ANSWER(invitations)),
+    CALL("invitation.revoke", FULL, CHANGES, BUILD(INVITATION_REVOKE, invitation_revoke),
+         NEEDS(TEXT, "id")),
+    CALL("identity.prove", NONE, READS, SERVE(prove), CLAIM),
+    CALL("user.join", NONE, CHANGES, SERVE(user_join), BYTES("invitation"), BYTES("proof")),
+
     CALL("raft.connect", STRANGER, READS, SERVE(raft), SPEAKER, TEXT("mark"), BYTES("vouchers"),
          INTEGER("wire")),
     CALL("peer.hello", STRANGER, READS, SERVE(hello), SPEAKER, INTEGER("lease_ms"),
@@ -149,7 +160,10 @@ static const struct method methods[] = {
     CALL("peer.keys", NONE, READS, SERVE(keys)),
     CALL("peer.join", STRANGER, CHANGES, SERVE(join), TEXT("cluster"), TEXT("name"),
          TEXT("address"), TEXT("disk"), BOOL("witness"), INTEGER("lease_ms"), INTEGER("level"),
-         INTEGER("level_min")),
+         INTEGER("level_min"), BOOL("replace"), GUEST),
+    CALL("peer.found", STRANGER, CHANGES, SERVE(found), GUEST, TEXT("cluster"), INTEGER("founders"),
+         INTEGER("id"), INTEGER("to")),
+    CALL("peer.preview", STRANGER, READS, SERVE(preview), GUEST, TEXT("name"), TEXT("disk")),
     CALL("peer.mark", KNOWN, CHANGES, SERVE(mark), TEXT("stage"), INTEGER("disk"), INTEGER("count"),
          INTEGER("token"), INTEGER("term"), INTEGER("index"), INTEGER("conf"), INTEGER("process"),
          TEXT("address"), INTEGER("your_disk"), INTEGER("your_count"), INTEGER("your_token")),

@@ -133,6 +133,24 @@ uint32_t client_open(const struct address *address, unsigned timeout_ms, struct 
     return 0;
 }
 
+/* No simulated node has a token or a secret to join with. */
+uint32_t client_open_tls(const struct address *address, struct tls_key *key, unsigned timeout_ms,
+                         struct client **ret, char **ret_why)
+{
+    (void)address;
+    (void)key;
+    (void)timeout_ms;
+    (void)ret;
+    (void)ret_why;
+    abort();
+}
+
+const struct tls_peer *client_tls(const struct client *c)
+{
+    (void)c;
+    return NULL;
+}
+
 void client_close(struct client *c)
 {
     sim_free(c);

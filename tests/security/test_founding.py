@@ -1,0 +1,110 @@
+"""Founders that share a secret: the cluster is secured from its first instant."""
+
+import shutil
+import subprocess
+
+import pytest
+from harness import Refused, wait_for
+from machines_here import SECRET, Site
+
+from faults.rpc import ask
+
+THREE = ["n1", "n2", "n3"]
+
+
+def assert_refuses_strangers(site, name):
+    with pytest.raises(Refused) as refusal:
+        ask(("127.0.0.1", site.ports[name]), "cluster.status", stale=True)
+    assert refusal.value.code == 5, refusal.value
+
+
+def test_each_founder_claims_its_name_once():
+    with Site() as s:
+        secret = s.secret()
+        s.found("n1", THREE, secret)
+        s.wait_for_log("n1", "is running")
+        assert_refuses_strangers(s, "n1")  # There is no leader yet, and no state.
+        s.found("n2", THREE, secret)
+        s.wait_until_up("n1", "n2")
+        s.found("n3", THREE, s.secret(f"  {SECRET}\n"))
+        s.wait_until_up("n3")
+        for name in THREE:
+            assert_refuses_strangers(s, name)
+            assert SECRET not in s.log(name)
+
+        # The secret adds no other node, until the cluster says so.
+        s.ask_to_join("n4", "n2", secret)
+        s.wait_for_log("n4", "the founders' secret admits only founders")
+        s.on("n1", "cluster", "set", "JoinSecret=always")
+        s.wait_until_up("n4")
+
+        # A member needs the secret no more.
+        s.kill("n2")
+        s.config("n2").write_text(s.config("n2").read_text().replace(secret, "secret = /gone\n"))
+        s.start("n2")
+        s.on("n2", "group", "create", "web")
+
+        # Neither an empty folder nor an eviction frees the name.
+        for evicted in (False, True):
+            s.kill("n3")
+            shutil.rmtree(s.dir / "n3")
+            if evicted:
+                s.on("n1", "wait", "node", "n3", "Down")
+                s.on("n1", "node", "evict", "n3", "--force")
+            s.start("n3")
+            assert s.daemons["n3"].wait(30) == 71
+            assert "admits each name once" in s.log("n3") and "node join --replace" in s.log("n3")
+
+        # JoinSecret=always brings it back without a token.
+        s.run("node", "join", "--replace", "--config", s.config("n3"), "--wait")
+
+
+def test_founders_that_disagree_say_why():
+    with Site() as s:
+        s.found("n1", THREE, s.secret())
+        s.found("n2", THREE, s.secret(SECRET.upper()))
+        s.found("n3", THREE, "")
+        for name, words in (("n1", "n2 and the caller have different secrets"),
+                            ("n2", "n1 and the caller have different secrets"),
+                            ("n1", "the file of n3 has no `[cluster] secret`"),
+                            ("n3", "node 3 has not proved the founders' secret")):
+            s.wait_for_log(name, words)
+            wait_for(lambda name=name, words=words:
+                     words in s.on(name, "cluster", "status", "--stale", status=None))
+        assert not any(s.ask(name, "cluster", "status", "--stale")["quorum"] for name in THREE)
+
+
+def test_a_short_secret_starts_nothing():
+    with Site() as s:
+        s.found("n1", ["n1"], s.secret("short"))
+        assert s.daemons["n1"].wait(30) != 0
+        assert "must have 32 to" in s.log("n1") and not (s.dir / "n1" / "member").exists()
+
+
+def certificate(site, name, *signer):
+    subprocess.run(["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt",
+                    "ec_paramgen_curve:P-256", "-nodes", "-subj", f"/O=Example/CN={name}",
+                    "-keyout", f"{name}.key", "-out", f"{name}.pem", *signer],
+                   cwd=site.dir, check=True, capture_output=True)
+
+
+def tls_section(site, name):
+    certificate(site, name, "-CA", "ca.pem", "-CAkey", "ca.key", "-addext",
+                "basicConstraints=CA:FALSE")
+    return (f"[tls]\nauthority = {site.dir}/ca.pem\ncertificate = {site.dir}/{name}.pem\n"
+            f"key = {site.dir}/{name}.key\n")
+
+
+def test_an_authority_stands_in_for_the_secret():
+    with Site() as s:
+        certificate(s, "ca")
+        s.found("n1", THREE, tls_section(s, "n1"))
+        s.found("n2", THREE, tls_section(s, "n2"))
+        s.found("n3", THREE, tls_section(s, "ops"))
+        s.wait_until_up("n1", "n2")
+        assert_refuses_strangers(s, "n1")
+        s.wait_for_log("n3", "is not listed for node 3")
+        assert [n["name"] for n in s.ask("n1", "node", "list")] == ["n1", "n2"]
+        s.on("n1", "cluster", "set", "JoinSecret=always")
+        s.ask_to_join("n4", "n1", tls_section(s, "n4"))
+        s.wait_until_up("n4")
