@@ -99,6 +99,10 @@ enum option_id {
     OPTION_WITNESS,
     OPTION_REPLACE,
     OPTION_NO_START,
+    OPTION_OPEN,
+    OPTION_VALID,
+    OPTION_TOKEN_FILE,
+    OPTION_FOLDER,
     OPTION_LEVEL,
     OPTION_READ,
     OPTION_FULL,
@@ -134,7 +138,8 @@ enum rest_kind {
     REST_NONE,
     REST_SETTINGS,  /* PROP=VALUE, any number. */
     REST_NAMES,     /* PROP, any number. */
-    REST_ADDRESSES, /* HOST:PORT, any number. */
+    REST_ADDRESSES, /* HOST:PORT, any number; or a token. */
+    REST_TOKEN,     /* A token, or `-`. */
     REST_NEW_NAME,  /* A name that does not exist yet, or nothing. */
     REST_ONE_NAME,  /* One name that does not exist yet. */
     REST_NODES,     /* NODE, any number. */
@@ -259,6 +264,10 @@ int run_node_show(struct cli *cli);
 int run_node_get(struct cli *cli);
 int run_node_set(struct cli *cli);
 int run_node_join(struct cli *cli);
+int run_node_invite(struct cli *cli);
+int run_user_invite(struct cli *cli);
+int run_login(struct cli *cli);
+int run_logout(struct cli *cli);
 int run_node_pause(struct cli *cli);
 int run_node_resume(struct cli *cli);
 int run_node_evict(struct cli *cli);

@@ -106,6 +106,13 @@ const struct option_spec option_specs[OPTION_COUNT] = {
     [OPTION_REPLACE] = {"replace", NULL,
                         "in the place of the old node of this name, whose data is set aside",
                         WORD_NONE, false},
+    [OPTION_OPEN] = {"open", NULL, "no identities: whoever reaches a node may do everything",
+                     WORD_NONE, false},
+    [OPTION_VALID] = {"valid", "TIME", "how long the token is good: 10min, 2d (default 3h)",
+                      WORD_NONE, false},
+    [OPTION_TOKEN_FILE] = {"token-file", "FILE", "read the token from this file", WORD_FILE, false},
+    [OPTION_FOLDER] = {"folder", "DIR", "keep the key here, such as in /etc/holdfast/clusters/NAME",
+                       WORD_FILE, false},
     [OPTION_NO_START] = {"no-start", NULL, "write the file, do not start holdfastd", WORD_NONE,
                          false},
 };
@@ -144,20 +151,29 @@ static const char pause_notes[] =
     "a few at a time, the most important first; --wait waits until that has ended.\n";
 
 static const char found_notes[] =
-    "Run on the machine that is to be the first node; it ends with the command for the others.\n"
+    "Run on the machine that is to be the first node; it ends with the command that adds others.\n"
     "NAME is the cluster's (default: the host name with -cluster after it). The address is that "
     "of\n"
     "the device with the default route, and port 7400. --socket is that of the new node.\n"
     "  holdfast cluster create production\n";
 
 static const char join_notes[] =
-    "Run on the machine that is to be a member. HOST:PORT is a node of the cluster, which tells\n"
+    "Run on the machine that is to be a member. TOKEN is from `holdfast node invite NAME`; `-`\n"
+    "reads it from standard input. In an open cluster HOST:PORT of a node will do. That node "
+    "tells\n"
     "the settings for the new file. Without --address, the address is that of the device that\n"
     "reaches this node, with the same port. --socket is that of the new node.\n"
-    "  holdfast node join node1.example:7400 --wait\n"
+    "  holdfast node join TOKEN --wait\n"
     "With --replace a node comes back empty, under its name: after status 71, with a new disk, or\n"
-    "evicted. If its file is still there, no HOST:PORT is needed:\n"
-    "  holdfast node join --replace --wait\n";
+    "evicted. In an open cluster it needs no HOST:PORT, if its file is still there.\n"
+    "  holdfast node join TOKEN --replace --wait\n";
+
+static const char invite_notes[] =
+    "Prints the command for the guest, with a token that is good once and is shown only here.\n";
+
+static const char login_notes[] =
+    "TOKEN is from `holdfast user invite NAME`; `-` reads it from standard input. The new key is\n"
+    "kept in ~/.config/holdfast/CLUSTER, and used by all commands from then on.\n";
 
 static const char recover_notes[] =
     "Only when a majority of the voters is gone and never comes back: on the node that is left, "
@@ -240,7 +256,7 @@ const struct command commands[] = {
     {"cluster", "create", "make this machine the first node of a new cluster", WORD_NONE,
      REST_NEW_NAME,
      OPTION_BIT(NAME) | OPTION_BIT(ADDRESS) | OPTION_BIT(DATA) | OPTION_BIT(CONFIG) |
-         OPTION_BIT(NO_START),
+         OPTION_BIT(NO_START) | OPTION_BIT(OPEN),
      0, found_notes, run_cluster_create},
     {"cluster", "secure", "refuse every caller that has not been given access", WORD_NONE,
      REST_NONE, OPTION_BIT(CHECK) | OPTION_BIT(OFF), 0, secure_notes, run_cluster_secure},
@@ -260,9 +276,12 @@ const struct command commands[] = {
      NULL, run_node_resume},
     {"node", "evict", "take a node out of the cluster", WORD_NODE, REST_NONE, OPTION_BIT(FORCE), 0,
      NULL, run_node_evict},
+    {"node", "invite", "make a token with which a machine becomes a node", WORD_NEW_GROUP,
+     REST_NONE, OPTION_BIT(VALID), 0, invite_notes, run_node_invite},
     {"node", "join", "make this machine a node of a cluster", WORD_NONE, REST_ADDRESSES,
      OPTION_BIT(NAME) | OPTION_BIT(ADDRESS) | OPTION_BIT(DATA) | OPTION_BIT(CONFIG) |
-         OPTION_BIT(WITNESS) | OPTION_BIT(REPLACE) | OPTION_BIT(NO_START) | OPTION_BIT(WAIT),
+         OPTION_BIT(WITNESS) | OPTION_BIT(REPLACE) | OPTION_BIT(NO_START) | OPTION_BIT(WAIT) |
+         OPTION_BIT(TOKEN_FILE),
      0, join_notes, run_node_join},
     {"node", "set", "change properties of a node", WORD_NODE, REST_SETTINGS, 0, 0, setting_notes,
      run_node_set},
@@ -381,6 +400,12 @@ const struct command commands[] = {
 
     {"whoami", NULL, "as whom the cluster knows this caller, and what it may do", WORD_NONE,
      REST_NONE, 0, 0, NULL, run_whoami},
+    {"user", "invite", "make a token with which somebody logs in", WORD_NEW_GROUP, REST_NONE,
+     OPTION_BIT(READ) | OPTION_BIT(FULL) | OPTION_BIT(VALID), 0, invite_notes, run_user_invite},
+    {"login", NULL, "become the user that a token invites", WORD_NONE, REST_TOKEN,
+     OPTION_BIT(TOKEN_FILE) | OPTION_BIT(FOLDER), 0, login_notes, run_login},
+    {"logout", NULL, "remove a login's key from this machine", WORD_NONE, REST_NEW_NAME, 0, 0, NULL,
+     run_logout},
 
     {"type", "list", "the kinds of resources", WORD_NONE, REST_NONE, 0, 0, NULL, run_type_list},
     {"type", "show", "one kind of resource and its properties", WORD_TYPE, REST_NONE, 0, 0, NULL,

@@ -163,6 +163,7 @@ static void offer_rest(struct completion *c)
             offer(c, wait_states(cli)[i]);
         break;
     case REST_ADDRESSES:
+    case REST_TOKEN:
     case REST_NEW_NAME:
     case REST_ONE_NAME:
     case REST_NONE:

@@ -218,6 +218,7 @@ static int show_json(const struct join *j, const struct choice *c, const char *n
     json_object_set_new(o, "addresses", all);
     json_object_set_new(o, "config", json_from_text(j->config));
     json_object_set_new(o, "data", json_from_text(j->data));
+    json_object_set_new(o, "secured", json_boolean(!cli_has(j->cli, OPTION_OPEN)));
     json_object_set_new(o, "next", json_from_text(next));
     return json_print(j->cli, o);
 }
@@ -237,9 +238,21 @@ static void show_choice(const struct join *j, const struct choice *c)
     fprintf(out, ".\n  To take another, change it in %s and restart holdfastd.\n", j->config);
 }
 
+static const char *next_command(const struct join *j)
+{
+    struct arena *a = &j->cli->arena;
+
+    if (cli_has(j->cli, OPTION_OPEN))
+        return arena_printf(a, "holdfast node join %s --wait", j->address);
+    if (cli_has(j->cli, OPTION_SOCKET) || cli_has(j->cli, OPTION_DATA))
+        return arena_printf(a, "holdfast --socket %s node invite NAME", j->socket);
+    return "holdfast node invite NAME";
+}
+
 static int show(struct join *j, const struct choice *c)
 {
-    const char *next = arena_printf(&j->cli->arena, "holdfast node join %s --wait", j->address);
+    const char *next = next_command(j);
+    bool is_open = cli_has(j->cli, OPTION_OPEN);
     bool started = !cli_has(j->cli, OPTION_NO_START);
     FILE *out = j->cli->io->out;
     struct address own;
@@ -252,10 +265,13 @@ static int show(struct join *j, const struct choice *c)
         fprintf(out, "%s: %s is written; the cluster begins when holdfastd starts\n", j->about,
                 j->config);
     show_choice(j, c);
+    if (is_open)
+        fprintf(out, "%s: open: whoever reaches %s may do everything\n", j->about, j->address);
     fprintf(out, "%s:\n  %s\n",
             address_parse(j->address, 0, &own) == 0 && address_is_loopback(&own)
                 ? "At this address only other nodes on this machine can join it"
-                : "Next, on each other machine",
+            : is_open ? "Next, on each other machine"
+                      : "Next, here, for each other machine",
             next);
     return CLI_DONE;
 }

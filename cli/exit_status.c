@@ -54,7 +54,8 @@ static const char *advice_if_unreached(const struct cli *cli, uint32_t code)
         return cli->no_login;
     if (access(CONFIG_DEFAULT, F_OK) != 0)
         return "this machine is not a node yet: `holdfast cluster create` on the first one, then "
-               "`holdfast node join HOST` on each other; --connect HOST asks a node elsewhere";
+               "`holdfast node invite NAME` there for each other; --connect HOST asks a node "
+               "elsewhere";
     return "check that holdfastd runs: `systemctl status holdfastd` tells why it has ended; "
            "--connect HOST asks another node";
 }

@@ -41,7 +41,9 @@ static const char *rest_text(enum rest_kind kind)
     case REST_NAMES:
         return " [PROP]...";
     case REST_ADDRESSES:
-        return " [HOST:PORT]...";
+        return " [TOKEN | HOST:PORT...]";
+    case REST_TOKEN:
+        return " [TOKEN]";
     case REST_NEW_NAME:
         return " [NAME]";
     case REST_ONE_NAME:

@@ -107,8 +107,23 @@ static int replace(struct join *j)
     if (status == CLI_DONE)
         status = join_set_aside(j);
     if (status == CLI_DONE)
+        status = join_leave_token(j);
+    if (status == CLI_DONE)
         status = join_write_file(j);
     join_unlock_folder(j);
+    return status;
+}
+
+/* Prepare a node that replaces none, or whose daemon asks to join already. */
+static int prepare(struct join *j)
+{
+    int status = is_own(j) ? CLI_DONE : join_leave_token(j);
+
+    if (status != CLI_DONE || j->running || j->file_exists)
+        return status;
+    status = join_write_file(j);
+    if (status != CLI_DONE)
+        join_forget_token(j);
     return status;
 }
 
@@ -176,20 +191,17 @@ static int join(struct join *j)
         status = join_ask(j);
     if (status == CLI_DONE && !replaces)
         status = check_new(j);
-    if (status == CLI_DONE && !j->running) {
-        if (replaces)
-            status = replace(j);
-        else if (!j->file_exists)
-            status = join_write_file(j);
-    }
+    if (status == CLI_DONE)
+        status = replaces && !j->running ? replace(j) : prepare(j);
     return status == CLI_DONE ? finish(j) : status;
 }
 
 int run_node_join(struct cli *cli)
 {
-    struct join j = {.cli = cli, .lock = -1, .monitor_lock = -1};
+    struct join j = {.cli = cli, .visit = {.cli = cli}, .lock = -1, .monitor_lock = -1};
     int status = join(&j);
 
+    visit_release(&j.visit);
     arena_release(&j.answers);
     return status;
 }

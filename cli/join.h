@@ -12,10 +12,13 @@
  * 2. The old member of this name is evicted, before the folder is touched. So if the cluster
  *    refuses, nothing has changed. If the command is interrupted after this step, the folder
  *    belongs to an evicted node. If a daemon starts in it, the members tell it that it is evicted.
+ *    A guest may evict nobody: it only waits until the old member is down, and the command that
+ *    admits the new node takes the old one out.
  * 3. The file `diverged` is written into the folder: no daemon starts while it is there. Then the
  *    folder's content is moved, `diverged` last. So a daemon never starts on a part of its old
  *    data, where it could vote again in a term in which it had voted already.
- * 4. The configuration file is written, whole or not at all.
+ * 4. The token, if there is one, is left in the folder for the daemon, which removes it once it has
+ *    joined. Then the configuration file is written, whole or not at all.
  * 5. The daemon is started, and asks to join as a new node.
  *
  * One thread. All data is borrowed from the arena of the run, or from `answers`. The owner of the
@@ -26,6 +29,7 @@
 #include <sys/types.h>
 
 #include "cli/call.h"
+#include "cli/guest.h"
 
 enum { SEEDS_MAX = 64, MEMBERS_MAX = 64, PORT_USUAL = 7400 };
 
@@ -45,9 +49,16 @@ struct join {
     bool founds;                      /* Creates the cluster: there is no other member. */
     const char *seeds[SEEDS_MAX + 1]; /* Addresses of other members. */
     unsigned seed_count;
+    const char *secret;   /* Path of the founders' secret; NULL: the file names none. */
+    struct tls_files tls; /* From [tls]; NULL: the file has none. */
+
+    /* In a secured cluster the command is a guest, if visit.credential has a kind. */
+    struct visit visit;
+    struct token token; /* With PROOF_TOKEN. */
 
     /* Answers of a member. */
     const char *seed; /* Address of the member that answered. */
+    bool is_denied;   /* A member has refused a plain connection: the cluster is secured. */
     const struct value *settings;
     struct arena answers; /* Holds only the last join_read_member(): a wait may be long. */
     const struct value *nodes;
@@ -107,6 +118,22 @@ int join_read_member(struct join *j);
 /* Evict the old member of this name, once it is down. Does nothing if there is none. */
 int join_evict(struct join *j);
 
+/* ------------------------------------------------------- a secured cluster: join_guest.c */
+
+static inline bool join_is_guest(const struct join *j)
+{
+    return j->visit.credential.kind != PROOF_NONE;
+}
+/* Find what to show if the command has no token, or else report how to get one. */
+int join_become_guest(struct join *j);
+/* The guest's forms of join_ask_one() and join_read_member(). With a token and
+ * without a file or --name, the node gets the name that was invited. */
+int join_ask_as_guest(struct join *j);
+int join_preview(struct join *j);
+/* Write the token into the folder; without a token, remove an old one. */
+int join_leave_token(struct join *j);
+void join_forget_token(const struct join *j);
+
 /* ------------------------------------------------------------- the folder: join_folder.c */
 
 /* Read the state of the folder. */
@@ -120,7 +147,9 @@ bool join_is_running(const struct join *j);
 pid_t join_supervisor(const struct join *j);
 /* Take both locks, waiting for the monitor to end if need be. */
 int join_lock_folder(struct join *j);
-/* Allow the next daemon to create a cluster in this folder. */
+/* Make changes of the folder's entries durable. */
+void join_sync_folder(const struct join *j);
+/* Allow the next daemon to create a cluster in this folder: secured, unless --open is given. */
 int join_let_found(struct join *j);
 void join_forbid_found(const struct join *j);
 /* Move the content of the folder to a new folder in it. Needs both locks. Afterwards the next

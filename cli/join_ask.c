@@ -115,6 +115,7 @@ bool join_ask_one(struct join *j, const char *seed, const char **ret_why)
     bytes_release(&params);
     client_close(client);
     free(text);
+    j->is_denied |= code == ERROR_ACCESS_DENIED;
     if (code != 0)
         return false;
     j->seed = seed;
@@ -130,8 +131,12 @@ int join_read_member(struct join *j)
 
     arena_release(&j->answers);
     j->member = j->nodes = NULL;
-    call_init(&call, "node.list", false);
-    status = cli_call(j->cli, &call, j->about, &j->answers, &j->nodes);
+    if (join_is_guest(j)) {
+        status = join_preview(j);
+    } else {
+        call_init(&call, "node.list", false);
+        status = cli_call(j->cli, &call, j->about, &j->answers, &j->nodes);
+    }
     for (uint32_t i = 0; status == CLI_DONE && j->nodes->type == VALUE_ARRAY && i < j->nodes->len;
          i++) {
         const char *name;
@@ -187,22 +192,37 @@ static int check_room(struct join *j)
     return CLI_FAILED;
 }
 
+static int find_member(struct join *j)
+{
+    struct arena *a = &j->cli->arena;
+    const char *why = "";
+
+    if (join_is_guest(j))
+        return join_ask_as_guest(j);
+    for (unsigned i = 0; i < j->seed_count && j->seed == NULL && !j->is_denied; i++)
+        (void)join_ask_one(j, j->seeds[i], &why);
+    /* A node that has joined needs no token to repeat the command. */
+    if (j->is_denied && j->running && j->begun)
+        (void)join_ask_one(j, arena_printf(a, "unix:%s", j->socket), &why);
+    if (j->seed != NULL)
+        return CLI_DONE;
+    if (j->is_denied) {
+        int status = join_become_guest(j);
+        return status == CLI_DONE ? join_ask_as_guest(j) : status;
+    }
+    cli_report(j->cli, j->about, RPC_S_SERVER_UNAVAILABLE,
+               arena_printf(a, "no member answers: %s", why),
+               "HOST:PORT of a node that is up and has a quorum (holdfast node list, there); if "
+               "there is no cluster yet, `holdfast cluster create` on the first machine");
+    return CLI_NO_CLUSTER;
+}
+
 int join_ask(struct join *j)
 {
-    const char *why = "";
-    int status;
+    int status = find_member(j);
 
-    for (unsigned i = 0; i < j->seed_count && j->seed == NULL; i++)
-        (void)join_ask_one(j, j->seeds[i], &why);
-    if (j->seed == NULL) {
-        cli_report(
-            j->cli, j->about, RPC_S_SERVER_UNAVAILABLE,
-            arena_printf(&j->cli->arena, "no member answers: %s", why),
-            "HOST:PORT of a node that is up and has a quorum (holdfast node list, there); if "
-            "there is no cluster yet, `holdfast cluster create` on the first machine");
-        return CLI_NO_CLUSTER;
-    }
-    status = check_cluster(j);
+    if (status == CLI_DONE)
+        status = check_cluster(j);
     if (status == CLI_DONE)
         status = join_read_member(j);
     if (status == CLI_DONE)
@@ -254,7 +274,7 @@ int join_evict(struct join *j)
     uint64_t level = 0;
     int status = wait_until_down(j);
 
-    if (status != CLI_DONE || j->member == NULL)
+    if (status != CLI_DONE || j->member == NULL || join_is_guest(j))
         return status;
     call_init(&call, "node.evict", true);
     call_str(&call, "name", j->name);

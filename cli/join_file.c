@@ -161,10 +161,17 @@ static void take_line(struct join *j, const char *key, const char *value)
 {
     const struct {
         const char *key, **field;
-    } fields[] = {{"node.name", &j->name},       {"node.data", &j->data},
-                  {"node.socket", &j->socket},   {"node.log", &j->log},
-                  {"node.address", &j->address}, {"node.listen", &j->listen},
-                  {"cluster.name", &j->cluster}};
+    } fields[] = {{"node.name", &j->name},
+                  {"node.data", &j->data},
+                  {"node.socket", &j->socket},
+                  {"node.log", &j->log},
+                  {"node.address", &j->address},
+                  {"node.listen", &j->listen},
+                  {"cluster.name", &j->cluster},
+                  {"cluster.secret", &j->secret},
+                  {"tls.authority", &j->tls.authority},
+                  {"tls.certificate", &j->tls.certificate},
+                  {"tls.key", &j->tls.key}};
 
     for (size_t i = 0; i < sizeof fields / sizeof fields[0]; i++)
         if (strcmp(key, fields[i].key) == 0)
@@ -322,9 +329,24 @@ static int no_seed(const struct join *j)
                          "back; if that is lost, HOST:PORT of a member, --name and --data",
                          j->config);
     return cli_usage(
-        j->cli, "who is in the cluster? Give HOST:PORT of a member%s",
+        j->cli,
+        "who is in the cluster? Give the token of `holdfast node invite`, or HOST:PORT of a "
+        "member%s",
         j->file_exists ? ": the file names no other node"
                        : "; if there is no cluster yet, begin one with `holdfast cluster create`");
+}
+
+static int take_token(struct join *j)
+{
+    char text[300];
+
+    j->visit.about = j->about;
+    int status = visit_read_token(&j->visit, &j->token);
+    for (unsigned i = 0; status == CLI_DONE && i < j->token.members.count; i++) {
+        address_format(&j->token.members.items[i], text, sizeof text);
+        add_seed(j, text, strlen(text));
+    }
+    return status;
 }
 
 static int take_words(struct join *j)
@@ -337,6 +359,8 @@ static int take_words(struct join *j)
         if (cli->options[OPTION_ADDRESS] == NULL)
             return cli_usage(cli, "--address %s: not HOST:PORT", given);
     }
+    if (visit_has_token(cli))
+        return take_token(j);
     for (unsigned i = 0; i < cli->rest_count; i++) { /* Members named in the command come first. */
         seed = join_with_port(&cli->arena, cli->rest[i]);
         if (seed == NULL)
@@ -367,7 +391,8 @@ int join_read_file(struct join *j)
         add_known_members(j);
     if (j->seed_count == 0)
         return no_seed(j);
-    j->about = arena_printf(&cli->arena, "node %s", j->name);
+    if (!join_is_guest(j) || j->file_exists || cli_has(cli, OPTION_NAME))
+        j->about = arena_printf(&cli->arena, "node %s", j->name);
     return CLI_DONE;
 }
 

@@ -238,7 +238,7 @@ static int write_mark(struct join *j, const char *name, const char *text)
     return status;
 }
 
-static void sync_folder(const struct join *j)
+void join_sync_folder(const struct join *j)
 {
     int fd = open(j->data, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 
@@ -279,9 +279,11 @@ static int move(struct join *j, const char *name)
 
 int join_let_found(struct join *j)
 {
+    const char *text = cli_has(j->cli, OPTION_OPEN) ? "a cluster is to begin here\n"
+                                                    : "secured: a cluster is to begin here\n";
     int status = join_make_folder(j);
 
-    return status == CLI_DONE ? write_mark(j, "found", "a cluster is to begin here\n") : status;
+    return status == CLI_DONE ? write_mark(j, "found", text) : status;
 }
 
 void join_forbid_found(const struct join *j)
@@ -296,25 +298,25 @@ void join_forbid_found(const struct join *j)
 int join_set_aside(struct join *j)
 {
     static const char *const parts[] = {"raft",  "member",    "identity",     "epoch", "recover",
-                                        "peers", "resources", "monitor.sock", "marks"};
+                                        "peers", "resources", "monitor.sock", "marks", "keys", "secured"};
     int status;
 
     if (j->disk == NULL && !j->begun && !exists(j, "raft") && !exists(j, "epoch") &&
-        !exists(j, "recover"))
+        !exists(j, "recover") && !exists(j, "keys") && !exists(j, "secured"))
         return write_mark(j, "rejoin", "this node is to join anew\n");
     status = write_mark(j, "diverged",
                         "`holdfast node join --replace` is under way, or was broken "
                         "off: repeat it\n");
     if (status == CLI_DONE)
         status = make_aside(j);
-    sync_folder(j);
+    join_sync_folder(j);
     for (size_t i = 0; i < sizeof parts / sizeof parts[0] && status == CLI_DONE; i++)
         status = move(j, parts[i]);
-    sync_folder(j);
+    join_sync_folder(j);
     if (status == CLI_DONE && !j->founds)
         status = write_mark(j, "rejoin", "this node is to join anew\n");
     if (status == CLI_DONE)
         status = move(j, "diverged");
-    sync_folder(j);
+    join_sync_folder(j);
     return status;
 }

@@ -244,6 +244,22 @@ static void tell_why_not(struct join *j)
     j->told = words;
 }
 
+/* Read `member` again. A guest's token is used up by the daemon, so a guest asks that daemon, as
+ * soon as it answers. */
+static int look_at_member(struct join *j)
+{
+    const char *why = "";
+
+    if (join_is_guest(j)) {
+        j->member = NULL;
+        if (!join_ask_one(j, arena_printf(&j->cli->arena, "unix:%s", j->socket), &why))
+            return CLI_DONE;
+        visit_release(&j->visit);
+        j->visit.credential.kind = PROOF_NONE;
+    }
+    return join_read_member(j);
+}
+
 int join_wait(struct join *j)
 {
     struct timespec pause = {.tv_nsec = POLL_MS * 1000000L};
@@ -251,7 +267,7 @@ int join_wait(struct join *j)
     const char *disk;
 
     for (;;) {
-        int status = join_read_member(j);
+        int status = look_at_member(j);
         if (status != CLI_DONE)
             return status;
         /* Compare the id of this folder: the member of this name may still be the old one, with
@@ -272,6 +288,8 @@ int join_wait(struct join *j)
     cli_report(cli, j->about, ERROR_TIMEOUT,
                arena_printf(&cli->arena, "it is not up yet%s%s; holdfastd goes on trying",
                             words[0] != '\0' ? ": " : "", words),
-               arena_printf(&cli->arena, "holdfast --connect %s node list", cli->where));
+               join_is_guest(j)
+                   ? "on a member: holdfast node list"
+                   : arena_printf(&cli->arena, "holdfast --connect %s node list", cli->where));
     return CLI_TIMED_OUT;
 }

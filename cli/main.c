@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include "cli/cli.h"
+#include "net/token.h"
 
 static bool is_set(const char *name)
 {
@@ -16,6 +17,21 @@ static unsigned terminal_columns(void)
 {
     struct winsize size;
     return ioctl(STDERR_FILENO, TIOCGWINSZ, &size) == 0 ? size.ws_col : 0;
+}
+
+/* Take tokens out of the process list: `node join --wait` may run for long. */
+static void hide_tokens(struct arena *a, int argc, char *argv[])
+{
+    struct token token;
+
+    for (int i = 1; i < argc; i++) {
+        char *word = argv[i];
+
+        if (token_parse(word, &token) != NULL)
+            continue;
+        argv[i] = arena_strndup(a, word, strlen(word));
+        memset(word, '*', strcspn(word, "@"));
+    }
 }
 
 int main(int argc, char *argv[])
@@ -32,7 +48,11 @@ int main(int argc, char *argv[])
         .columns = terminal_columns(),
         .socket = getenv("HOLDFAST_SOCKET"),
     };
+    struct arena words = {0};
+
+    hide_tokens(&words, argc, argv);
     int status = cli_run(argc, argv, &io);
+    arena_release(&words);
 
     /* A full disk behind `holdfast ... > file` must not look like success. */
     if (fflush(stdout) != 0 || ferror(stdout)) {

@@ -169,7 +169,9 @@ static const char *list_texts(struct arena *a, const struct obstacles *all)
 static const char *list_remedies(struct arena *a, const struct obstacles *all)
 {
     enum { REMEDIES_MAX = 3 };
-    const char *list = all->count == 0 ? "add a node: `holdfast node join` there" : NULL;
+    const char *list =
+        all->count == 0 ? "add a node: `holdfast node invite NAME`, then `holdfast node join` there"
+                        : NULL;
 
     for (unsigned i = 0, listed = 0; i < all->count && listed < REMEDIES_MAX; i++) {
         const char *remedy = all->items[i].remedy;

@@ -202,6 +202,8 @@ static void find_exposed(const struct finder *f, const struct value *nodes)
 static void find_votes(const struct finder *f, const struct value *status,
                        const struct value *nodes)
 {
+    static const char add_a_third[] = "add a third node, or a witness: `holdfast node invite "
+                                      "NAME`, then `holdfast node join` there";
     static const char others_vote_later[] = "the others vote once they are up and have caught up";
     uint32_t voters = 0, up = 0, count = nodes != NULL ? nodes->len : 0, listed;
     const char *names = "";
@@ -220,17 +222,15 @@ static void find_votes(const struct finder *f, const struct value *status,
     if (count == 1)
         add(f, STYLE_BUSY,
             arena_printf(f->a, "%s is the only node: if it is lost, everything stops", names),
-            "add two more: `holdfast node join` there");
+            "add two more: `holdfast node invite NAME`, then `holdfast node join` there");
     else if (voters == 1)
         add(f, STYLE_BUSY,
             arena_printf(f->a, "only %s votes: if it is lost, everything stops", names),
-            count == 2 ? "add a third node, or a witness: `holdfast node join` there"
-                       : others_vote_later);
+            count == 2 ? add_a_third : others_vote_later);
     else if (voters == 2 && up == 2)
         add(f, STYLE_BUSY,
             arena_printf(f->a, "%s vote: if either is lost, everything stops", names),
-            count == 2 ? "add a third node, or a witness: `holdfast node join` there"
-                       : others_vote_later);
+            count == 2 ? add_a_third : others_vote_later);
     else if (up == voters / 2 + 1 && up < voters)
         add(f, STYLE_BUSY,
             arena_printf(f->a, "%u of %u voters are up: one more lost and the quorum is lost", up,

@@ -21,8 +21,8 @@ static void expect_offers(const struct fake *f, const char *expected, const char
 Test(complete, offers_nouns_verbs_and_options)
 {
     OFFERS(NULL,
-           "cluster\nnode\ngroup\nresource\noperation\nwait\nfence\ntype\nevents\nwhy\nreplay\n"
-           "what-if\n",
+           "cluster\nnode\ngroup\nresource\noperation\nwait\nfence\nuser\nlogin\nlogout\n"
+           "type\nevents\nwhy\nreplay\nwhat-if\n",
            "");
     OFFERS(NULL, "group\n", "--json", "g");
     OFFERS(NULL, "online\noffline\n", "group", "o");

@@ -87,6 +87,10 @@ Test(json, every_command_is_covered_here)
     for (unsigned i = 0; i < command_count; i++) {
         /* These need a machine and start a node on it: tests/cluster. */
         bool found = commands[i].run == run_node_join || commands[i].run == run_cluster_create;
+        /* These need tokens or keys: invite.c, and tests/security. */
+        found = found || strncmp(commands[i].noun, "log", 3) == 0 ||
+                commands[i].run == run_node_invite ||
+                commands[i].run == run_user_invite;
         for (size_t k = 0; k < sizeof lines / sizeof lines[0]; k++)
             found =
                 found || (strcmp(lines[k][0], commands[i].noun) == 0 &&

@@ -1,4 +1,6 @@
-"""`holdfast cluster create`: a cluster begins without a file written by hand."""
+"""`holdfast cluster create`: a cluster begins without a file written by hand.
+
+These clusters are open; tests/security/test_invitations.py makes a secured one."""
 
 import json
 import os
@@ -15,7 +17,7 @@ DEADLINE = 60 * SLOW
 
 def create(*words, timeout=DEADLINE):
     program = [BIN / "holdfast", "--timeout", str(timeout)]
-    return subprocess.run([*program, "cluster", "create", *words], text=True,
+    return subprocess.run([*program, "cluster", "create", "--open", *words], text=True,
                           capture_output=True, timeout=timeout + DEADLINE, check=False,
                           env={k: v for k, v in os.environ.items() if k != "HOLDFAST_SOCKET"})
 

@@ -12,18 +12,22 @@ pytestmark = pytest.mark.skipif(why_not() != "", reason=why_not())
 
 
 def follow_the_first_page(machines: list[Machine], package: pathlib.Path) -> None:
-    """What README.md begins with, word by word but for the address."""
+    """What README.md begins with, word by word but for names and tokens."""
     n1, n2, n3 = machines
     places = {"each": machines, "the first": [n1], "the others": [n2, n3], "any": [n3]}
     for machine in machines:
         machine.path(f"/root/{package.name}").write_bytes(package.read_bytes())
-    said = ""
+    told = {}
     for where, command in commands("README.md", "## A cluster\n", "## "):
-        command = command.replace("10.0.0.1", n1.address)
+        if " node invite " in command:
+            for other in places["the others"]:
+                said = n1.run("sh", "-c", command.replace("NAME", other.name))
+                told[other.name] = said.splitlines()[-1].strip()
+            continue
         if " node join " in command:
-            assert f"\n  {command}\n" in said  # The first one has told it.
-        said = at_once(places[where], lambda machine, line=command:
-                       machine.run("sh", "-c", f"cd /root; {line}"))[0]
+            assert {re.sub(r"hf1-\S+", "TOKEN", line) for line in told.values()} == {command}
+        at_once(places[where], lambda machine, line=command: machine.run(
+            "sh", "-c", f"cd /root; {told[machine.name] if ' node join ' in line else line}"))
         if command.startswith("apt"):
             assert [daemon_of(machine) for machine in machines] == [0, 0, 0]  # Not configured.
             assert n1.run("systemctl", "list-units", "--failed", "--no-legend") == ""
