@@ -24,7 +24,53 @@ struct draft {
     const char *address, *disk;
     struct renewal_list renewals;
     struct report_list reports;
+    struct author author;
+    uint32_t key, next_key, token; /* Small numbers stand for them; 0: none. */
+    uint32_t valid_s;
 };
+
+static inline struct key_id draft_key(uint32_t number)
+{
+    return (struct key_id){{(uint8_t)number}};
+}
+
+static inline void draft_take_access(const struct draft *d, struct command *cmd)
+{
+    const struct invitation_id id = {{(uint8_t)d->token}};
+
+    switch (d->kind) {
+    case COMMAND_ACCESS_SET:
+        cmd->access.change = d->flags;
+        break;
+    case COMMAND_INVITATION_CREATE:
+        cmd->invite.id = id;
+        cmd->invite.role = d->flags;
+        cmd->invite.valid_s = d->valid_s;
+        cmd->invite.secrets.member_key[0] = (uint8_t)d->token;
+        break;
+    case COMMAND_INVITATION_REVOKE:
+        cmd->invite.id = id;
+        break;
+    case COMMAND_USER_JOIN:
+        cmd->user_join.invitation = id;
+        cmd->user_join.key = draft_key(d->key);
+        break;
+    case COMMAND_NODE_JOIN:
+        cmd->join.invitation = id;
+        cmd->join.key = draft_key(d->key);
+        break;
+    case COMMAND_NODE_KEYS:
+        cmd->node_keys.node = d->node;
+        cmd->node_keys.keys[0] = draft_key(d->key);
+        cmd->node_keys.keys[1] = draft_key(d->next_key);
+        break;
+    case COMMAND_CLUSTER_SECURE:
+        cmd->secure.on = d->flags;
+        break;
+    default:
+        break;
+    }
+}
 
 static inline void draft_take_object(const struct draft *d, struct command *cmd)
 {
@@ -200,6 +246,8 @@ static inline struct command draft_command(const struct draft *d)
     draft_take_object(d, &cmd);
     draft_take_node(d, &cmd);
     draft_take_cluster(d, &cmd);
+    draft_take_access(d, &cmd);
+    cmd.by = d->author;
     return cmd;
 }
 

@@ -21,8 +21,8 @@ static void expect_offers(const struct fake *f, const char *expected, const char
 Test(complete, offers_nouns_verbs_and_options)
 {
     OFFERS(NULL,
-           "cluster\nnode\ngroup\nresource\noperation\nwait\nfence\nuser\nlogin\nlogout\n"
-           "type\nevents\nwhy\nreplay\nwhat-if\n",
+           "cluster\nnode\ngroup\nresource\noperation\nwait\nfence\naccess\nwhoami\n"
+           "user\nlogin\nlogout\ntype\nevents\nwhy\nreplay\nwhat-if\n",
            "");
     OFFERS(NULL, "group\n", "--json", "g");
     OFFERS(NULL, "online\noffline\n", "group", "o");

@@ -12,7 +12,7 @@
 #include "base/error.h"
 #include "groupmgr/groupmgr.h"
 #include "net/msgpack.h"
-#include "tests/draft.h"
+#include "tests/draft_access.h"
 #include "tests/fuzz/fuzz.h"
 
 #define COUNT(array) (sizeof(array) / sizeof((array)[0]))
@@ -24,6 +24,7 @@ enum { STEPS_MAX = 400, NODES = 4, REPORTS = 4, PROPERTIES = 2 };
 struct input {
     const uint8_t *data;
     size_t left;
+    struct author caller; /* Of the calls of clients, until a step names another one. */
 };
 
 /* The next byte, 0 when all is read. */
@@ -188,6 +189,7 @@ static void step_call(struct input *in, struct step *s)
     default:
         draft->other = take(in) % 2 == 0 ? NULL : PICK(in, nodes);
     }
+    draft->author = in->caller;
     draft->type = "dummy";
     draft->expression = PICK(in, expressions);
     draft->flags = take(in) % 4 == 0 ? take(in) % 0x42 : 0;
@@ -212,15 +214,34 @@ static void step_call(struct input *in, struct step *s)
         draft->properties.count = 0;
 }
 
+static unsigned take_below(void *in, unsigned count)
+{
+    return take(in) % count;
+}
+
+static void step_access(struct input *in, struct step *s)
+{
+    const struct chooser chooser = {take_below, in};
+
+    draft_any_access(&chooser, &s->draft);
+    if (s->draft.author.kind != AUTHOR_GUEST)
+        in->caller = s->draft.author;
+    s->cmd = draft_command(&s->draft);
+}
+
 static void step_any(const struct cluster *c, struct input *in, struct step *s)
 {
     static const char *const types[] = {"dummy", "other"};
     unsigned kind = take(in);
 
     memset(s, 0, sizeof *s);
+    if (kind >= 224) {
+        step_access(in, s);
+        return;
+    }
     /* Reports are what most of the log is. */
     s->draft.kind =
-        kind >= 128 ? COMMAND_REPORT : (enum command_kind)(1 + kind % (COMMAND_KIND_END - 1));
+        kind >= 128 ? COMMAND_REPORT : (enum command_kind)(1 + kind % (COMMAND_ACCESS_SET - 1));
     switch (s->draft.kind) {
     case COMMAND_NODE_UP:
     case COMMAND_NODE_DOWN:
@@ -359,7 +380,7 @@ static void set_up(struct pair *p)
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-    struct input in = {data, size};
+    struct input in = {.data = data, .left = size};
     struct pair p;
     struct step s;
 

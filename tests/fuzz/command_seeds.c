@@ -64,6 +64,7 @@ static void seeds_commands(void)
     static const struct renewal renewals[] = {{1, 2, 3, 0},
                                               {2, 3, 4, RENEWAL_BEHIND | RENEWAL_TELL}};
     static const uint8_t instructions[] = {0, 0, 0, 0};
+    static const uint32_t gids[] = {27};
     struct draft draft = {.client = 7,
                           .seq = 8,
                           .name = "g1",
@@ -83,7 +84,18 @@ static void seeds_commands(void)
                           .address = "host:1",
                           .disk = "disk",
                           .renewals = {renewals, 2},
-                          .reports = {reports, 1}};
+                          .reports = {reports, 1},
+                          .author = {.kind = AUTHOR_KEY,
+                                     .node = 1,
+                                     .address = "host:2",
+                                     .gids = gids,
+                                     .gid_count = 1,
+                                     .key = {{3}},
+                                     .subject = "CN=ops"},
+                          .key = 1,
+                          .next_key = 2,
+                          .token = 1,
+                          .valid_s = 60};
 
     for (int kind = COMMAND_TICK; kind < COMMAND_KIND_END; kind++) {
         struct command cmd;
@@ -99,6 +111,29 @@ static void apply(struct cluster *c, const struct command *cmd)
     struct reply reply;
 
     cluster_apply(c, cluster_now_ms(c) + 100, cmd, &reply);
+}
+
+static void seed_secured(struct cluster *c)
+{
+    struct draft drafts[] = {
+        {.kind = COMMAND_NODE_KEYS, .node = 1, .key = 1, .next_key = 2},
+        {.kind = COMMAND_NODE_KEYS, .node = 2, .key = 3},
+        {.kind = COMMAND_NODE_KEYS, .node = 3, .key = 4},
+        {.kind = COMMAND_CLUSTER_SECURE, .flags = 1},
+        {.kind = COMMAND_ACCESS_SET, .name = "gid:27", .flags = ACCESS_DENY},
+        {.kind = COMMAND_INVITATION_CREATE, .name = "D", .flags = INVITE_NODE, .token = 1},
+        {.kind = COMMAND_INVITATION_CREATE, .name = "ops", .flags = INVITE_READER, .token = 2},
+        {.kind = COMMAND_USER_JOIN, .token = 2, .key = 5},
+        {.kind = COMMAND_NODE_PAUSE, .name = "C"},
+        {.kind = COMMAND_GROUP_OFFLINE, .name = "g1"},
+    };
+
+    for (size_t i = 0; i < sizeof drafts / sizeof drafts[0]; i++) {
+        drafts[i].author = (struct author){.kind = AUTHOR_ROOT, .node = 2};
+        struct command cmd = draft_command(&drafts[i]);
+        apply(c, &cmd);
+    }
+    seed_cluster("cluster-secured", c);
 }
 
 static void seeds_clusters(void)
@@ -132,6 +167,7 @@ static void seeds_clusters(void)
                  .kind = COMMAND_NODE_DOWN,
                  .node_down = {.node = 1, .incarnation = 2, .cause = CAUSE_NODE_LEASE_EXPIRED}});
     seed_cluster("cluster-failover", c);
+    seed_secured(c);
     cluster_free(c);
 }
 

@@ -179,7 +179,7 @@ Test(membership, what_makes_no_node_is_refused)
     join = join_of("C", "");
     check_code(world_apply(&w, &join), ERROR_INVALID_PARAMETER);
     join = join_of("C", "d");
-    join.join.flags = 2;
+    join.join.flags = 4;
     check_code(world_apply(&w, &join), ERROR_INVALID_PARAMETER);
     join.join.flags = 0;
     join.join.highest_id = UINT32_MAX;

@@ -69,7 +69,8 @@ static void check_types(const struct cluster *c)
     }
 }
 
-static void play(uint64_t seed, unsigned rounds)
+static void play(uint64_t seed, unsigned rounds,
+                 void (*throw)(const struct cluster *, struct dice *, struct throw *))
 {
     struct dice d = {seed};
     struct world w;
@@ -91,7 +92,7 @@ static void play(uint64_t seed, unsigned rounds)
         cluster_apply(twin, w.now_ms, &(struct command){.kind = COMMAND_TICK}, &reply);
         before = cluster_objects_digest(w.cluster);
 
-        throw_any(w.cluster, &d, &t);
+        throw(w.cluster, &d, &t);
         world_apply(&w, &t.cmd);
         check_refusal(&t.cmd, &w.reply, cluster_objects_digest(w.cluster) == before);
         check_types(w.cluster);
@@ -115,13 +116,19 @@ static void play(uint64_t seed, unsigned rounds)
 Test(random, clusters_stay_equal_and_sound_seeds_1_to_5)
 {
     for (uint64_t seed = 1; seed <= 5; seed++)
-        play(seed, 3000);
+        play(seed, 3000, throw_any);
 }
 
 Test(random, clusters_stay_equal_and_sound_seeds_6_to_10)
 {
     for (uint64_t seed = 6; seed <= 10; seed++)
-        play(seed, 3000);
+        play(seed, 3000, throw_any);
+}
+
+Test(random, clusters_stay_equal_and_sound_with_authors)
+{
+    for (uint64_t seed = 11; seed <= 15; seed++)
+        play(seed, 2000, throw_with_access);
 }
 
 /* Once owners do as they are told and time passes, everything comes to rest. */

@@ -3,6 +3,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "tests/draft_access.h"
+
 uint64_t roll(struct dice *d, uint64_t sides)
 {
     d->state ^= d->state >> 12;
@@ -378,4 +380,24 @@ void throw_any(const struct cluster *c, struct dice *d, struct throw *t)
     t->cmd = draft_command(&t->draft);
     if (t->cmd.kind == COMMAND_RESOURCE_CREATE || t->cmd.kind == COMMAND_RESOURCE_SET)
         t->cmd.settings.described = (struct blob){t->instructions, roll(d, 3)};
+}
+
+static unsigned roll_below(void *dice, unsigned count)
+{
+    return (unsigned)roll(dice, count);
+}
+
+void throw_with_access(const struct cluster *c, struct dice *d, struct throw *t)
+{
+    const struct chooser chooser = {roll_below, d};
+
+    if (roll(d, 3) == 0) {
+        memset(t, 0, sizeof *t);
+        draft_any_access(&chooser, &t->draft);
+        t->cmd = draft_command(&t->draft);
+        return;
+    }
+    throw_any(c, d, t);
+    if (t->cmd.kind != COMMAND_REPORT)
+        t->cmd.by = draft_any_author(&chooser);
 }

@@ -553,7 +553,7 @@ static bool act_own(struct stage *s, struct words *w)
             acts[i].act(s, w);
             return true;
         }
-    return act_pass(s, w);
+    return act_pass(s, w) || act_access(s, w);
 }
 
 void act(struct stage *s, struct words *w)
@@ -564,6 +564,7 @@ void act(struct stage *s, struct words *w)
         order_init(&o);
         if (!order_parse(s, w, &o))
             stage_alarm(s, "what is \"%s\"?", words_peek(w)->text);
+        o.draft.author = s->caller;
         stage_draft(s, &o.draft);
         order_release(&o);
     }

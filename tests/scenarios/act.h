@@ -13,4 +13,9 @@ void act(struct stage *s, struct words *w);
  * Wrong words raise the alarm. */
 bool fact_holds(struct stage *s, struct words *w, struct bytes *ret_instead);
 
+/* access.c: act_access() plays a line about access, and returns false for any other line.
+ * fact_may() checks what the caller may do. */
+bool act_access(struct stage *s, struct words *w);
+bool fact_may(struct stage *s, struct words *w, struct bytes *instead);
+
 #endif

@@ -259,7 +259,7 @@ static const struct {
     bool (*holds)(struct stage *s, struct words *w, struct bytes *instead);
 } facts[] = {
     {"reply", fact_reply}, {"unchanged", fact_unchanged}, {"due", fact_due},
-    {"no", fact_no},       {"order", fact_order},
+    {"no", fact_no},       {"order", fact_order},         {"may", fact_may},
 };
 
 static bool one_fact(struct stage *s, struct words *w, struct bytes *instead)

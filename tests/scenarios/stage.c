@@ -155,6 +155,7 @@ static void remember(struct stage *s)
         *copy = *e;
         copy->name = xstrdup(e->name);
         copy->text = xstrdup(e->text);
+        copy->by = NULL;
         copy->candidates = NULL;
         copy->candidate_count = 0;
     }

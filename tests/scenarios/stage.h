@@ -11,7 +11,7 @@
 #include "base/bytes.h"
 #include "groupmgr/groupmgr.h"
 
-enum { HANDLERS_MAX = 64, MARKS_MAX = 16 };
+enum { HANDLERS_MAX = 64, MARKS_MAX = 16, CALLER_GIDS_MAX = 4 };
 
 /* A Monday noon, UTC: where every scenario begins. */
 #define STAGE_BEGIN_MS 1772452800000ull
@@ -51,6 +51,9 @@ struct stage {
     uint64_t now_ms;
     struct reply reply; /* Of the last command of the scenario. */
     bool changed;       /* It changed an object. */
+
+    struct author caller; /* Of the commands of clients. */
+    uint32_t gids[CALLER_GIDS_MAX];
 
     struct handler handlers[HANDLERS_MAX];
     unsigned handler_count;

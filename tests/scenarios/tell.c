@@ -99,6 +99,8 @@ static void tell_change(struct stage *s, const struct event *e)
         bytes_printf(&s->lines, ", %s", error_name(e->code));
     if (e->text != NULL)
         bytes_printf(&s->lines, ", \"%s\"", e->text);
+    if (e->by != NULL)
+        bytes_printf(&s->lines, ", by %s", e->by->name);
     bytes_append(&s->lines, "\n", 1);
     if (e->candidate_count > 1) {
         bytes_append(&s->lines, "|      ", 7);

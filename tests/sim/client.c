@@ -221,6 +221,11 @@ static void submit(void *arg)
     /* As the API does, of a build that knows more levels than the first. */
     if (d->config->functional_level > LEVEL_MIN)
         refused.code = cluster_level_check(replica_cluster(d->replica), &p.command, &refused);
+    p.command.by.node = d->self;
+    /* The state judges each author here: the API's own check would hide most races. */
+    if (p.command.by.kind != AUTHOR_CLUSTER &&
+        cluster_level(replica_cluster(d->replica)) < ACCESS_LEVEL)
+        refused.code = ERROR_CLUSTER_INCOMPATIBLE_VERSIONS;
     if (refused.code != 0)
         change_done_(0, &refused, a);
     else

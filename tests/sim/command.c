@@ -4,6 +4,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+enum { USER_KEY = 77 };
+
 static enum command_kind kind_of(const char *verb)
 {
     for (unsigned k = COMMAND_TICK; k < COMMAND_KIND_END; k++)
@@ -89,6 +91,21 @@ static void take_devices(struct parsed *p, char *list)
     p->draft.has_names = false;
 }
 
+/* "root", "key" and "guest" with the one key that users have here, or a uid in group 27. */
+static struct author author_of(const char *who)
+{
+    static const uint32_t gids[] = {27};
+
+    if (strcmp(who, "root") == 0)
+        return (struct author){.kind = AUTHOR_ROOT};
+    if (strcmp(who, "key") == 0 || strcmp(who, "guest") == 0)
+        return (struct author){.kind = who[0] == 'k' ? AUTHOR_KEY : AUTHOR_GUEST,
+                               .address = "10.0.0.7:1",
+                               .key = draft_key(USER_KEY)};
+    return (struct author){
+        .kind = AUTHOR_UNIX, .uid = (uint32_t)atoi(who), .gids = gids, .gid_count = 1};
+}
+
 /* The fields that a call may set; one line each. */
 static void take_member(struct parsed *p, const char *key, char *value)
 {
@@ -107,6 +124,10 @@ static void take_member(struct parsed *p, const char *key, char *value)
         d->node = (uint32_t)number;
     else if (strcmp(key, "level") == 0)
         d->level = (uint32_t)number;
+    else if (strcmp(key, "by") == 0)
+        d->author = author_of(value);
+    else if (strcmp(key, "token") == 0)
+        d->token = (uint32_t)number;
     else if (strcmp(key, "drain") == 0)
         d->drain = number != 0;
     else if (strcmp(key, "expression") == 0)
@@ -142,6 +163,7 @@ bool command_parse(const char *text, struct parsed *p)
         else
             take_property(p, word, mark + 1);
     }
+    p->draft.key = p->draft.kind == COMMAND_USER_JOIN ? USER_KEY : 0;
     p->command = draft_command(&p->draft);
     return true;
 }

@@ -718,6 +718,18 @@ static void plan_clocks(struct schedule *to, uint64_t seed, const struct profile
     }
 }
 
+/* In a third of the histories, rights come and go while their holders call. */
+static void plan_access(struct schedule *to, uint64_t seed, struct model *m, uint64_t ready)
+{
+    struct rng r;
+
+    rng_seed(&r, seed, 77);
+    if (!rng_chance(&r, 330))
+        return;
+    for (uint64_t at = ready; at < DURATION_MS; at += rng_range(&r, 1, 1500))
+        workload_access_call(m, &r, to, at);
+}
+
 void schedule_generate(struct schedule *to, uint64_t seed, const struct profile *s)
 {
     struct rng calls, trouble;
@@ -739,6 +751,7 @@ void schedule_generate(struct schedule *to, uint64_t seed, const struct profile 
     for (at = ready; at < DURATION_MS; at += rng_range(&trouble, 1, 2 * mishap_gap))
         plan_mishap(to, &trouble, s, m, at);
     plan_self_fencing(to, seed, s, m, ready);
+    plan_access(to, seed, m, ready);
     model_free(m);
     plan_fencing(to, seed, s, ready);
     plan_upgrade(to, seed, s, ready);

@@ -439,6 +439,7 @@ static void watch(struct annals *a, struct cluster *c, uint64_t stamp_ms, const 
         inherit_before(a, index);
     bool first = index > a->last, current = a == &annals[newest];
     uint64_t before = first ? cluster_objects_digest(c) : 0;
+    bool may = oracle_may_change(c, cmd);
 
     oracle_judge_reader(c);
     if (first && current)
@@ -467,6 +468,7 @@ static void watch(struct annals *a, struct cluster *c, uint64_t stamp_ms, const 
     }
     if (a == &annals[1])
         commands_note(stamp_ms, cmd);
+    oracle_judge_access(c, cmd, ret, may, !is_due && cluster_objects_digest(c) != before);
     bool inherited = is_inherited(a, index, &r);
     remember(a, index, &r);
     if (!inherited && current)

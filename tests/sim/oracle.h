@@ -30,6 +30,12 @@ void oracle_judge_reader(const struct cluster *c);
 void oracle_judge_level(const struct cluster *c, const struct command *cmd, uint32_t code);
 void oracle_forget_level(void);
 
+/* oracle_access.c: oracle_may_change() looks at the state before a command. `may` is its answer,
+ * and `changed` is as for oracle_judge_once(). */
+bool oracle_may_change(const struct cluster *c, const struct command *cmd);
+void oracle_judge_access(const struct cluster *c, const struct command *cmd,
+                         const struct reply *reply, bool may, bool changed);
+
 /* oracle_leave.c: the first node has applied a command. */
 void oracle_judge_leaving(const struct cluster *c);
 void oracle_forget_leaving(void);

@@ -47,6 +47,8 @@ uint64_t workload_begin(struct model *m, struct schedule *s, uint64_t at_ms);
 void workload_call(struct model *m, struct schedule *s, uint64_t at_ms);
 /* What the operator says of fencing: at first, and later. */
 void workload_fencing_begin(struct model *m, struct schedule *s, uint64_t at_ms);
+/* A change of access, or a call whose author may lack the right. Draws only from `r`. */
+void workload_access_call(struct model *m, struct rng *r, struct schedule *s, uint64_t at_ms);
 void workload_fencing_call(struct model *m, struct schedule *s, uint64_t at_ms);
 /* A name of something that was created; "" if there is nothing. */
 const char *model_resource(struct model *m);
@@ -59,6 +61,7 @@ void faults_end(void); /* Everything is switched on and mended. */
 
 /* client.c: callers 1 to 5 are clients, one more looks after the machines. */
 enum { OPERATOR = 6 };
+enum { GRANTOR = 7, GRANTEE = 8 }; /* The clients that change rights, and that depend on them. */
 void clients_init(void);
 void clients_release(void);
 void client_ask(unsigned client, const char *text); /* Waits for its turn. */

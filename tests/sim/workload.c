@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "groupmgr/access.h"
 #include "tests/sim/schedule.h"
 
 enum { GROUPS_MAX_ = 12, RESOURCES_MAX_ = 5, CLIENTS = 5, DEVICES = 3 };
@@ -377,6 +378,39 @@ void workload_call(struct model *m, struct schedule *s, uint64_t at_ms)
     const struct call_kind *k = some_kind(m, kinds, COUNT(kinds));
 
     add_call(m, s, at_ms, k, 1 + (unsigned)rng_below(m->rng, CLIENTS));
+}
+
+static void add_access_change(struct rng *r, struct schedule *s, uint64_t at_ms)
+{
+    unsigned token = 1 + (unsigned)rng_below(r, 20);
+    char name[16], flags[4], by[8];
+
+    pick(r, "uid:1000|uid:1000|gid:27|ops", name, sizeof name);
+    pick(r, "1|2|2|2|3|4|4", flags, sizeof flags);
+    pick(r, "root|root|root|1000|key", by, sizeof by);
+    if (rng_chance(r, 750)) {
+        schedule_add(s, at_ms, "call c%u access-set name=%s flags=%s by=%s", GRANTOR, name, flags,
+                     by);
+        return;
+    }
+    schedule_add(s, at_ms, "call c%u invitation-create name=ops flags=%u token=%u by=%s", GRANTOR,
+                 INVITE_READER + (unsigned)rng_below(r, 2), token, by);
+    schedule_add(s, at_ms + rng_below(r, 2000), "call c%u user-join token=%u by=guest", GRANTEE,
+                 token);
+}
+
+void workload_access_call(struct model *m, struct rng *r, struct schedule *s, uint64_t at_ms)
+{
+    char verb[16], by[8];
+
+    if (rng_chance(r, 400) || m->count == 0) {
+        add_access_change(r, s, at_ms);
+        return;
+    }
+    pick(r, "group-online|group-offline|group-move", verb, sizeof verb);
+    pick(r, "1000|1000|1001|key|key|guest", by, sizeof by);
+    schedule_add(s, at_ms, "call c%u %s name=%s by=%s", GRANTEE, verb,
+                 m->groups[rng_below(r, m->count)].name, by);
 }
 
 void workload_fencing_call(struct model *m, struct schedule *s, uint64_t at_ms)

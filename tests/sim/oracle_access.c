@@ -1,0 +1,80 @@
+/* Rights: no change of an author without the right is applied, and none of an author with the right
+ * is refused for lack of it. The right is worked out here anew, from the list as it is before the
+ * command. */
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "base/error.h"
+#include "tests/sim/oracle.h"
+
+static bool names(const struct access_entry *e, const struct author *who)
+{
+    char name[32];
+
+    if (who->kind == AUTHOR_KEY)
+        return !key_id_is_none(&who->key) && key_id_equal(&e->key, &who->key);
+    if (who->kind != AUTHOR_UNIX)
+        return false;
+    snprintf(name, sizeof name, "uid:%u", who->uid);
+    for (unsigned i = 0; i < who->gid_count && strcmp(e->name, name) != 0; i++)
+        snprintf(name, sizeof name, "gid:%u", who->gids[i]);
+    return strcmp(e->name, name) == 0;
+}
+
+bool oracle_may_change(const struct cluster *c, const struct command *cmd)
+{
+    const struct author *who = &cmd->by;
+    bool listed = false, full = false;
+
+    if (who->kind == AUTHOR_CLUSTER || who->kind == AUTHOR_ROOT)
+        return true;
+    if (who->kind == AUTHOR_GUEST)
+        return cmd->kind == COMMAND_USER_JOIN || cmd->kind == COMMAND_NODE_JOIN ||
+               cmd->kind == COMMAND_NODE_KEYS;
+    for (const struct node_keys *n = NULL; (n = cluster_next_node_keys(c, n)) != NULL;)
+        if (who->kind == AUTHOR_KEY && key_id_equal(&n->keys[0], &who->key))
+            return true;
+    for (const struct access_entry *e = NULL; (e = cluster_next_access(c, e)) != NULL;) {
+        if (!names(e, who))
+            continue;
+        if (e->denied)
+            return false;
+        listed = true;
+        full |= e->granted == ACCESS_FULL;
+    }
+    return full || (!listed && who->kind != AUTHOR_UNIX && !cluster_is_secured(c));
+}
+
+static bool is_turned_away(uint32_t code)
+{
+    return code == RPC_S_SERVER_TOO_BUSY || code == RPC_S_CALL_FAILED_DNE ||
+           code == ERROR_INVALID_PARAMETER; /* The client has gone on to a later call. */
+}
+
+void oracle_judge_access(const struct cluster *c, const struct command *cmd,
+                         const struct reply *reply, bool may, bool changed)
+{
+    const char *kind = command_kind_name(cmd->kind);
+    uint64_t index = cluster_index(c);
+    bool fresh = reply->index == index, denied = reply->code == ERROR_ACCESS_DENIED;
+
+    if (cluster_level(c) < ACCESS_LEVEL &&
+        (cmd->by.kind != AUTHOR_CLUSTER || command_is_of_access(cmd->kind)))
+        fail("[%" PRIu64 "] %s has what functional level %u does not know", index, kind,
+             cluster_level(c));
+    if (!may && (changed || (fresh && !denied && !is_turned_away(reply->code))))
+        fail("[%" PRIu64 "] %s of %s is applied, who may not change anything", index, kind,
+             author_name(c, &cmd->by).text);
+    /* Commands about access, and joins, have more reasons for this refusal. */
+    if (may && fresh && denied && !command_is_of_access(cmd->kind) &&
+        cmd->kind != COMMAND_NODE_JOIN && !cluster_departed(c, cmd->by.node, NULL))
+        fail("[%" PRIu64 "] %s is refused: %s", index, kind, reply->detail);
+    for (unsigned i = 0; cmd->by.kind != AUTHOR_CLUSTER && i < cluster_change_count(c); i++) {
+        const struct event *e = cluster_change(c, i);
+
+        if (e->command == cmd->kind && (e->by == NULL || e->by->index != index))
+            fail("[%" PRIu64 "] an event of %s does not name the author of %s", index, e->name,
+                 kind);
+    }
+}
