@@ -316,11 +316,12 @@ static void log_changes(const struct replica *r)
          * second. `holdfast events` has them. */
         if (e->cause == CAUSE_CONFIGURED)
             continue;
-        log_info("state", "[%" PRIu64 "] %s %s: %s -> %s on %s, %s%s%s%s%s", e->index,
+        log_info("state", "[%" PRIu64 "] %s %s: %s -> %s on %s, %s%s%s%s%s%s%s", e->index,
                  object_kind_name(e->object), e->name, event_state_name(e, e->from),
                  event_state_name(e, e->to), n != NULL ? n->name : "-", cause_name(e->cause),
                  e->code != 0 ? ", " : "", e->code != 0 ? error_name(e->code) : "",
-                 e->text != NULL ? ": " : "", e->text != NULL ? e->text : "");
+                 e->text != NULL ? ": " : "", e->text != NULL ? e->text : "",
+                 e->by != NULL ? "; by " : "", e->by != NULL ? e->by->name : "");
     }
     if (told < count)
         log_info("state",
