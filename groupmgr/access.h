@@ -61,6 +61,7 @@ struct author {
 /* Get what `who` may do. cluster_apply() asks the same of each command's author, so a call that is
  * on its way when its caller loses the right is refused with ERROR_ACCESS_DENIED. */
 enum access cluster_access(const struct cluster *c, const struct author *who);
+enum access cluster_access_if_secured(const struct cluster *c, const struct author *who);
 
 struct author_text {
     char text[256];
@@ -90,9 +91,16 @@ bool cluster_is_secured(const struct cluster *c);
 /* Return whether an administrator has ever opened the cluster again. From then on the cluster's own
  * COMMAND_CLUSTER_SECURE is refused. */
 bool cluster_was_opened(const struct cluster *c);
-/* Walk the entries by name. Start with NULL; NULL is the end. */
+/* Walk the entries by name. Start with NULL; NULL is the end. They are the items of one array. */
 const struct access_entry *cluster_next_access(const struct cluster *c,
                                                const struct access_entry *after);
+/* Find an entry; NULL: there is none. */
+const struct access_entry *cluster_access_entry(const struct cluster *c, const char *name);
+const struct access_entry *cluster_user_with_key(const struct cluster *c, const struct key_id *key);
+/* Call `visit` for each entry that names `who`: its key, subject, uid, or one of its groups. */
+typedef void (*access_visitor)(const struct access_entry *e, void *data);
+void cluster_each_entry_of(const struct cluster *c, const struct author *who, access_visitor visit,
+                           void *data);
 /* Get the index of the last command that changed an entry, a key of a node, or whether the cluster
  * is secured; 0: none has. */
 uint64_t cluster_access_index(const struct cluster *c);

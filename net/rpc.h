@@ -130,6 +130,7 @@ void rpc_close_after_writes(struct rpc_conn *c);
 const char *rpc_conn_peer(const struct rpc_conn *c);
 /* Bytes queued for the peer that the kernel has not taken yet. */
 size_t rpc_conn_waiting(const struct rpc_conn *c);
+unsigned rpc_conn_unanswered(const struct rpc_conn *c); /* Requests that the peer waits for. */
 long rpc_conn_uid(const struct rpc_conn *c);      /* User of a Unix peer; -1 for others. */
 long rpc_conn_pid(const struct rpc_conn *c);      /* Process of a Unix peer; 0 for others. */
 bool rpc_conn_is_local(const struct rpc_conn *c); /* Unix socket. */

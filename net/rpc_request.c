@@ -34,6 +34,11 @@ void rpc_requests_orphan(struct rpc_conn *c)
     c->in_flight = 0;
 }
 
+unsigned rpc_conn_unanswered(const struct rpc_conn *c)
+{
+    return c->in_flight;
+}
+
 struct rpc_conn *rpc_request_conn(const struct rpc_request *r)
 {
     return r->conn;

@@ -1,10 +1,10 @@
 /* The API server: answers every method of docs/api.md, on the Unix socket and on TCP. The same TCP
  * port takes the calls and raft connections of other nodes. node/api/table.c lists all methods.
  *
- * Input is checked as a whole before anything else happens: names, flags, property lists, types. On
- * the Unix socket, only root and the user that the daemon runs as may make changes. On TCP, callers
- * are not authenticated: every client that can reach the port may make changes. Therefore TCP
- * listens on loopback unless configured otherwise. Loop thread. */
+ * The caller's right is checked first (node/api/rights.h). Then the input is checked as a whole,
+ * before anything else happens: names, flags, property lists, types. In an open cluster every
+ * client that can reach the TCP port may make changes. Therefore TCP listens on loopback unless
+ * configured otherwise. Loop thread. */
 #ifndef HOLDFAST_NODE_API_H
 #define HOLDFAST_NODE_API_H
 
@@ -76,10 +76,13 @@ void api_start(struct api *a, struct consensus *consensus);
 void api_close(struct api *a);
 void api_free(struct api *a); /* Call it once the loop has run. */
 
-/* Notify the clients that follow events (events.follow) that a command was applied. */
+/* A command was applied: end the connections of callers that have lost all access by it, and notify
+ * the clients that follow events (events.follow). */
 void api_on_command(struct api *a);
 /* The keyring has changed: show its key to new callers, and close the connections of the nodes that
  * it refuses. */
 void api_on_keys(struct api *a);
+/* The state was replaced by a snapshot: callers may have lost their rights. */
+void api_on_restored(struct api *a);
 
 #endif

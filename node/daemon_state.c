@@ -260,6 +260,8 @@ static void on_restored(void *data)
     check_level(d);
     keyring_follow(d->keyring, replica_cluster(d->replica));
     pulse_on_restored(d->pulse);
+    if (d->api != NULL)
+        api_on_restored(d->api);
     executor_look_at_all(d->executor);
 }
 

@@ -58,6 +58,9 @@ bool relay_change(struct relay *relay, const struct command *cmd, unsigned timeo
  * up because this node's log waits for its disk, `done` gets ERROR_DISK_FULL. */
 typedef void (*read_done)(uint32_t code, void *data);
 void relay_read(struct relay *relay, unsigned timeout_ms, read_done done, void *data);
+/* Return whether any read of this process has succeeded. Until then this copy may lack all that was
+ * committed while the daemon was down. */
+bool relay_has_caught_up(const struct relay *relay);
 
 /* Serve another node that forwards a change or asks for a barrier. */
 void relay_serve_propose(struct relay *relay, struct rpc_request *request,

@@ -32,6 +32,7 @@ struct relay {
     struct read_list waiting;   /* For the next barrier. */
     struct read_list in_flight; /* For the barrier under way. */
     struct read_list catching;  /* Position known, but not reached by this copy yet. */
+    bool has_caught_up;
     bool barrier_running;
     uint32_t barrier_leader; /* Node that the barrier was asked of; may be this one. */
     unsigned barrier_number; /* Only the latest barrier counts: ignore answers to others. */

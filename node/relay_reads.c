@@ -106,8 +106,15 @@ void reads_caught_up(struct relay *relay)
 {
     uint64_t position = consensus_position(relay->consensus);
 
-    while (relay->catching.first != NULL && relay->catching.first->position <= position)
+    while (relay->catching.first != NULL && relay->catching.first->position <= position) {
+        relay->has_caught_up = true;
         read_end(list_take(&relay->catching), 0);
+    }
+}
+
+bool relay_has_caught_up(const struct relay *relay)
+{
+    return relay->has_caught_up;
 }
 
 struct own_barrier {

@@ -11,10 +11,10 @@ struct standing {
     bool listed;
 };
 
-static void standing_add(struct standing *s, const struct access_entry *e)
+static void standing_add(const struct access_entry *e, void *data)
 {
-    if (e == NULL)
-        return;
+    struct standing *s = data;
+
     s->listed = true;
     if (e->denied && s->denial == NULL)
         s->denial = e;
@@ -39,28 +39,51 @@ static bool subject_name(const struct author *who, struct author_text *ret)
            name_is_valid(ret->text);
 }
 
-static struct standing standing_of(const struct cluster *c, const struct author *who)
+static void visit_found(const struct access_entry *e, access_visitor visit, void *data)
 {
-    struct standing s = {0};
+    if (e != NULL)
+        visit(e, data);
+}
+
+void cluster_each_entry_of(const struct cluster *c, const struct author *who, access_visitor visit,
+                           void *data)
+{
     struct author_text subject;
 
     if (c->access.entry_count == 0)
-        return s;
+        return;
     if (who->kind == AUTHOR_UNIX) {
-        standing_add(&s, entry_of_number(c, "uid", who->uid));
+        visit_found(entry_of_number(c, "uid", who->uid), visit, data);
         for (unsigned i = 0; i < who->gid_count; i++)
-            standing_add(&s, entry_of_number(c, "gid", who->gids[i]));
-        if (who->uid == UNMAPPED_ID)
-            s.granted = ACCESS_NONE;
+            visit_found(entry_of_number(c, "gid", who->gids[i]), visit, data);
     } else if (who->kind == AUTHOR_KEY) {
-        standing_add(&s, entry_with_key(c, &who->key));
+        visit_found(entry_with_key(c, &who->key), visit, data);
         if (subject_name(who, &subject))
-            standing_add(&s, entry_find(c, subject.text));
+            visit_found(entry_find(c, subject.text), visit, data);
     }
+}
+
+const struct access_entry *cluster_access_entry(const struct cluster *c, const char *name)
+{
+    return entry_find(c, name);
+}
+
+const struct access_entry *cluster_user_with_key(const struct cluster *c, const struct key_id *key)
+{
+    return entry_with_key(c, key);
+}
+
+static struct standing standing_of(const struct cluster *c, const struct author *who)
+{
+    struct standing s = {0};
+
+    cluster_each_entry_of(c, who, standing_add, &s);
+    if (who->kind == AUTHOR_UNIX && who->uid == UNMAPPED_ID)
+        s.granted = ACCESS_NONE;
     return s;
 }
 
-enum access cluster_access(const struct cluster *c, const struct author *who)
+static enum access access_of(const struct cluster *c, const struct author *who, bool secured)
 {
     if (who->kind == AUTHOR_CLUSTER || who->kind == AUTHOR_ROOT)
         return ACCESS_FULL;
@@ -69,7 +92,7 @@ enum access cluster_access(const struct cluster *c, const struct author *who)
     struct standing s = standing_of(c, who);
     if (s.denial != NULL)
         return ACCESS_NONE;
-    if (c->access.secured)
+    if (secured)
         return s.granted;
     if (who->kind == AUTHOR_UNIX)
         return s.granted > ACCESS_READ ? s.granted : ACCESS_READ;
@@ -77,6 +100,16 @@ enum access cluster_access(const struct cluster *c, const struct author *who)
     if (who->kind == AUTHOR_KEY || who->kind == AUTHOR_PLAIN)
         return s.listed ? s.granted : ACCESS_FULL;
     return ACCESS_NONE;
+}
+
+enum access cluster_access(const struct cluster *c, const struct author *who)
+{
+    return access_of(c, who, c->access.secured);
+}
+
+enum access cluster_access_if_secured(const struct cluster *c, const struct author *who)
+{
+    return access_of(c, who, true);
 }
 
 /* Drop the part of a character that snprintf() has left at the end. */

@@ -56,6 +56,10 @@ uint32_t build_depend(struct building *b);
 uint32_t build_dependencies(struct building *b);
 uint32_t build_maintenance(struct building *b);
 uint32_t build_owner(struct building *b);
+uint32_t build_access_grant(struct building *b); /* access.c */
+uint32_t build_access_deny(struct building *b);
+uint32_t build_access_remove(struct building *b);
+uint32_t build_secure(struct building *b); /* secure.c */
 
 uint32_t build_invitation_create(struct building *b); /* invitation.c */
 uint32_t build_invitation_revoke(struct building *b);

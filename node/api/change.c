@@ -9,8 +9,10 @@
 #include "base/memory.h"
 #include "net/msgpack.h"
 #include "node/api/build.h"
+#include "node/api/connection.h"
 #include "node/api/handlers.h"
 #include "node/api/private.h"
+#include "node/api/rights.h"
 #include "node/relay.h"
 #include "node/replica.h"
 
@@ -42,6 +44,7 @@ static void take_back(struct api *a, struct lent_client c)
 struct submitted {
     struct api *api;
     struct rpc_request *request;
+    const struct method *method;
     struct lent_client lent; /* Id 0: the call came with a client id. */
     char *warning;           /* Owned; NULL: none. */
 };
@@ -50,6 +53,16 @@ static bool is_success(uint32_t code)
 {
     return code == 0 || code == ERROR_IO_PENDING || code == ERROR_CLUSTER_GROUP_QUEUED ||
            code == ERROR_RESOURCE_PROPERTIES_STORED;
+}
+
+/* Write to the journal that the state machine has refused the call, unless the caller is gone. */
+static void journal_refusal(const struct submitted *p, const char *why)
+{
+    const struct rpc_conn *conn = rpc_request_conn(p->request);
+    const struct connection *c = conn != NULL ? rpc_conn_user(conn) : NULL;
+
+    if (c != NULL)
+        caller_journal(p->api, &c->caller.author, JOURNAL_REFUSAL, p->method->name, why);
 }
 
 static void change_answer(uint32_t code, const struct reply *reply, void *data)
@@ -67,6 +80,8 @@ static void change_answer(uint32_t code, const struct reply *reply, void *data)
         rpc_reply_error(p->request, code,
                         reply != NULL && reply->detail[0] != '\0' ? reply->detail : NULL);
     } else if (!is_success(reply->code)) {
+        if (reply->code == ERROR_ACCESS_DENIED)
+            journal_refusal(p, reply->detail);
         rpc_reply_error(p->request, reply->code, reply->detail[0] != '\0' ? reply->detail : NULL);
     } else {
         msgpack_sink_init(&m, &result);
@@ -83,12 +98,13 @@ static void change_answer(uint32_t code, const struct reply *reply, void *data)
     free(p);
 }
 
-static void submit(struct building *b, struct rpc_request *r)
+static void submit(struct building *b, const struct request *r)
 {
     struct submitted *p = xcalloc(1, sizeof *p);
 
     p->api = b->api;
-    p->request = r;
+    p->request = r->rpc;
+    p->method = r->method;
     p->warning = b->warning != NULL ? xstrdup(b->warning) : NULL;
     if (b->cmd.client == 0) {
         p->lent = lend_client(b->api);
@@ -99,7 +115,7 @@ static void submit(struct building *b, struct rpc_request *r)
         b->cmd.again = true;
     }
     if (!relay_change(b->api->config.relay, &b->cmd, api_timeout(b->params), change_answer, p)) {
-        rpc_reply_error(r, ERROR_INVALID_PARAMETER, "the call is too large");
+        rpc_reply_error(r->rpc, ERROR_INVALID_PARAMETER, "the call is too large");
         free(p->warning);
         free(p);
     }
@@ -115,6 +131,7 @@ void serve_change_of_type(const struct request *r, const struct type_found *foun
     const struct cluster *c = replica_cluster(r->api->config.replica);
     struct building b = {.api = r->api, .params = r->params, .found = found};
     uint32_t code = build_command(&b, r->method);
+    b.cmd.by = rights_author(r);
     value_get_uint(r->params, "client", &b.cmd.client);
     value_get_uint(r->params, "seq", &b.cmd.seq);
     value_get_uint(r->params, "until_ms", &b.cmd.until_ms);
@@ -130,7 +147,7 @@ void serve_change_of_type(const struct request *r, const struct type_found *foun
     if (code == 0)
         code = build_check_instructions(&b);
     if (code == 0)
-        submit(&b, r->rpc);
+        submit(&b, r);
     else
         rpc_reply_error(r->rpc, code, b.fault[0] != '\0' ? b.fault : NULL);
     arena_release(&b.arena);

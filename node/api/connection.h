@@ -3,7 +3,16 @@
 #ifndef HOLDFAST_NODE_API_CONNECTION_H
 #define HOLDFAST_NODE_API_CONNECTION_H
 
+#include "node/api/journal.h"
 #include "node/api/request.h"
+#include "node/api/seen.h"
+
+/* Why a connection is being ended. */
+struct dismissal {
+    uint32_t code;
+    char *why;         /* Owned; NULL: it is not being ended. */
+    uint64_t until_ms; /* It waits for the answers to its calls until then; 0: it does not wait. */
+};
 
 struct connection {
     struct api *api;
@@ -11,16 +20,29 @@ struct connection {
     struct caller caller;
     bool follows;         /* The client has called events.follow. */
     bool with_candidates; /* Placement events are sent with their candidates. */
+    bool admitted;        /* A call that needs read or full access has been served. */
+    struct seen_hint sighting;
+    struct dismissal dismissal;
     struct connection *next, **at;
 };
 
 /* server.c: get the connection on which `r` has just arrived. */
 struct connection *connection_of(const struct request *r);
 
+/* caller.c: fill in c->caller, once the first message has arrived. */
+void connection_identify(struct connection *c);
+/* Note that a call which needs read or full access is served. The first one is a login. */
+void connection_admit(struct connection *c);
+/* Send no more events. Once the calls under way are answered, or after a second, tell the caller
+ * `why`, and close the connection. */
+void connection_dismiss(struct connection *c, uint32_t code, const char *why);
+
 /* dispatch.c: the handlers of all connections; `data` is the struct api. */
 void dispatch_request(struct rpc_conn *conn, struct rpc_request *rpc, const char *method,
                       const struct value *params, void *data);
 void dispatch_notification(struct rpc_conn *conn, const char *method, const struct value *params,
                            void *data);
+/* Judge a call for the last time, and serve or refuse it: see second_look.h. */
+void dispatch_again(const struct request *held);
 
 #endif

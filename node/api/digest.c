@@ -172,9 +172,9 @@ void serve_digest(const struct request *r)
 
     /* A reader knows all else that is digested, and could try guesses of a secret at home. */
     if (cluster_access(c, &r->caller->author) != ACCESS_FULL && secrets_are_in(c)) {
-        rpc_reply_error(r->rpc, ERROR_ACCESS_DENIED,
-                        "the state has secrets, and its digest could give them away: ask with "
-                        "full access");
+        api_refuse(r, ERROR_ACCESS_DENIED,
+                   "the state has secrets, and its digest could give them away: ask with "
+                   "full access");
         return;
     }
     if (q == NULL) {

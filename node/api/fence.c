@@ -16,7 +16,9 @@
 #include "base/text.h"
 #include "net/msgpack.h"
 #include "node/api/handlers.h"
+#include "node/api/held.h"
 #include "node/api/private.h"
+#include "node/api/rights.h"
 #include "node/fence.h"
 #include "node/fence_agents.h"
 #include "node/peers.h"
@@ -27,9 +29,7 @@ enum { PEER_MS = 16000, DIAL_MS = 2000, DIAL_LOOK_MS = 20, NAMES_BYTES = 200 };
 
 struct agent_search {
     struct api *api;
-    const struct method *method;
-    struct rpc_request *request;
-    struct bytes params; /* Parameters of the call, for the change after the search. */
+    struct held *call; /* For the change after the search. */
     char *agent;
     bool force;
     uint64_t dial_until_ms;
@@ -62,28 +62,23 @@ static const char *agent_of(const struct value *params)
 
 static void agent_search_free(struct agent_search *s)
 {
-    bytes_release(&s->params);
+    held_free(s->call);
     free(s->agent);
     free(s);
 }
 
 static void make_change(struct agent_search *s)
 {
-    struct arena a = {0};
-    const struct value *params;
-
-    if (s->api->closing || msgpack_read(s->params.data, s->params.len, &a, &params) != 0)
-        rpc_reply_error(s->request, ERROR_CLUSTER_NODE_SHUTTING_DOWN, NULL);
+    if (s->api->closing)
+        rpc_reply_error(s->call->request.rpc, ERROR_CLUSTER_NODE_SHUTTING_DOWN, NULL);
     else
-        serve_change(&(struct request){
-            .api = s->api, .method = s->method, .params = params, .rpc = s->request});
-    arena_release(&a);
+        serve_change(&s->call->request);
     agent_search_free(s);
 }
 
 static void refuse(struct agent_search *s, uint32_t code, const char *why)
 {
-    rpc_reply_error(s->request, code, why);
+    rpc_reply_error(s->call->request.rpc, code, why);
     agent_search_free(s);
 }
 
@@ -230,7 +225,6 @@ static void on_checked_here(uint32_t code, const char *why, void *data)
 void serve_fence_create(const struct request *r)
 {
     const char *agent = agent_of(r->params);
-    struct msgpack_sink m;
     struct agent_search *s;
 
     if (agent == NULL) {
@@ -239,17 +233,15 @@ void serve_fence_create(const struct request *r)
     }
     s = xcalloc(1, sizeof *s);
     s->api = r->api;
-    s->method = r->method;
-    s->request = r->rpc;
+    s->call = held_new(r);
     s->agent = xstrdup(agent);
     value_get_bool(r->params, "force", &s->force);
-    msgpack_sink_init(&m, &s->params);
-    sink_value(&m.sink, r->params);
     fence_agents_check(fence_agents_of(s->api->config.fence), s->agent, on_checked_here, s);
 }
 
 struct device_test {
     struct api *api;
+    const struct method *method;
     struct rpc_request *rpc;
     char node[NAME_BYTES_MAX + 1];
 };
@@ -261,7 +253,7 @@ static void test_devices(uint32_t code, void *data)
 
     if (code == ERROR_CLUSTER_NODE_SHUTTING_DOWN)
         rpc_reply_error(t->rpc, code, NULL);
-    else
+    else if (!rights_refuse_now(t->api, t->rpc, t->method))
         fence_test(t->api->config.fence, t->rpc, t->node);
     free(t);
 }
@@ -275,6 +267,7 @@ void serve_fence_test(const struct request *r)
     const char *name = "";
 
     t->api = r->api;
+    t->method = r->method;
     t->rpc = r->rpc;
     value_get_str(r->params, "name", NAME_BYTES_MAX, &name);
     snprintf(t->node, sizeof t->node, "%s", name);

@@ -4,6 +4,7 @@
 #include "node/api/connection.h"
 #include "node/api/handlers.h"
 #include "node/api/private.h"
+#include "node/api/rights.h"
 #include "node/api/table.h"
 #include "node/replica.h"
 
@@ -68,9 +69,18 @@ void api_on_command(struct api *a)
     const struct cluster *cluster = replica_cluster(a->config.replica);
     unsigned count = cluster_change_count(cluster);
 
-    if (a->closing || a->consensus == NULL || a->follower_count == 0)
+    if (a->closing || a->consensus == NULL)
+        return;
+    rights_review(a); /* Before the events: a caller does not get those of its own removal. */
+    if (a->follower_count == 0)
         return;
     for (struct connection *c = count > 0 ? a->connections : NULL; c != NULL; c = c->next)
         for (unsigned i = 0; c->follows && !drop_if_behind(c) && i < count; i++)
             send_event(c, cluster_change(cluster, i));
+}
+
+void api_on_restored(struct api *a)
+{
+    if (!a->closing && a->consensus != NULL)
+        rights_review(a);
 }

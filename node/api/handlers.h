@@ -23,6 +23,9 @@ void serve_resource_create(const struct request *r);
 void serve_resource_set(const struct request *r);
 void serve_survey(const struct request *r); /* recover.c */
 void serve_recover(const struct request *r);
+void serve_identity(const struct request *r);    /* identity.c */
+void serve_access_list(const struct request *r); /* access.c */
+void serve_secure(const struct request *r);      /* secure.c */
 
 /* serve_follow() and serve_raft() need the connection itself (connection.h). */
 void serve_follow(const struct request *r); /* follow.c: events are sent on it. */
@@ -48,6 +51,8 @@ void serve_agent(const struct request *r);    /* fence.c */
 void serve_peer_type(const struct request *r); /* type_search.c */
 void serve_watchdog(const struct request *r); /* watchdog.c */
 void serve_output(const struct request *r);   /* resource_logs.c */
+void serve_seen(const struct request *r);     /* access.c */
+void serve_unlisted(const struct request *r); /* secure.c */
 
 /* Notifications of other nodes (peer.c): nothing is answered. */
 void hear_reached(const struct request *r);

@@ -10,6 +10,7 @@
 #include "base/text.h"
 #include "net/msgpack.h"
 #include "node/api/private.h"
+#include "node/api/rights.h"
 #include "node/api/table.h"
 #include "node/replica.h"
 
@@ -212,8 +213,8 @@ static void lists_on_timer(uv_timer_t *timer)
     bool ends = true;
 
     loop_gap_note(a->config.gap, "a piece of a list");
-    if (rpc_request_conn(l->request) == NULL)
-        listing_refuse(l, ERROR_CONNECTION_ABORTED, NULL); /* The client's connection is closed. */
+    if (rights_refuse_now(a, l->request, l->wish.method))
+        listing_free(l);
     else if (write_piece(l, &v))
         listing_reply(l, true);
     else if (l->items.len > LIST_BYTES_MAX)

@@ -8,6 +8,8 @@
 #include "node/api/journal.h"
 #include "node/api/list.h"
 #include "node/api/request.h"
+#include "node/api/second_look.h"
+#include "node/api/seen.h"
 #include "node/api/views.h"
 #include "node/loop_gap.h"
 
@@ -41,6 +43,10 @@ struct api {
     unsigned to_lend_count;
     struct lists lists;
     struct journal *journal;
+    struct seen seen;
+    struct second_look second_look;
+    uv_timer_t dismiss_timer;         /* Runs while a dismissed connection waits for its answers. */
+    uint64_t reviewed_index;          /* cluster_access_index() at the last rights_review(). */
     bool digesting;                   /* A digest is being made (digest.c). */
     struct digest_query *digest_next; /* For calls that came meanwhile; NULL: none. */
     unsigned rehearsals;              /* Rehearsals under way in other threads (whatif.c). */
@@ -60,6 +66,11 @@ static inline struct view api_view(const struct api *a, struct cluster *cluster)
 
 /* caller.c: write to the journal what the caller of `r` has tried, and how it ended. */
 void api_journal(const struct request *r, enum journal_kind kind, const char *outcome);
+void caller_journal(struct api *a, const struct author *who, enum journal_kind kind,
+                    const char *what, const char *outcome);
+/* Answer `r` with an error. ERROR_ACCESS_DENIED also goes into the journal. */
+void api_refuse(const struct request *r, uint32_t code, const char *why);
+const char *api_access_name(enum access access); /* access.c: "none", "read", "full". */
 
 unsigned api_timeout(const struct value *params);
 /* Get the code to answer with after relay_read() has given `code`. `message` gets an explanation,

@@ -11,6 +11,7 @@
 #include "node/api/handlers.h"
 #include "node/api/private.h"
 #include "node/api/query.h"
+#include "node/api/rights.h"
 #include "node/api/table.h"
 #include "node/fence.h"
 #include "node/fence_agents.h"
@@ -242,6 +243,16 @@ static void query_finish(uint32_t code, void *data)
     free(q);
 }
 
+static void query_caught_up(uint32_t code, void *data)
+{
+    struct query *q = data;
+
+    if (rights_refuse_now(q->api, q->request, q->method))
+        free(q);
+    else
+        query_finish(code, q);
+}
+
 /* Make a query from the call's parameters. */
 static struct query *query_new(const struct request *r)
 {
@@ -275,7 +286,7 @@ static void query_start(struct query *q, const struct value *params)
     if (stale)
         query_finish(0, q);
     else
-        relay_read(q->api->config.relay, api_timeout(params), query_finish, q);
+        relay_read(q->api->config.relay, api_timeout(params), query_caught_up, q);
 }
 
 void serve_query(const struct request *r)
@@ -311,6 +322,7 @@ static void serve_list(const struct request *r, bool resources)
     const char *fault = list_wish_read(&q->list, r->params);
 
     q->list.resources = resources;
+    q->list.method = r->method;
     if (fault == NULL) {
         query_start(q, r->params);
         return;

@@ -5,8 +5,8 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
-#include <unistd.h>
 
+#include "base/clock.h"
 #include "base/error.h"
 #include "base/log.h"
 #include "base/memory.h"
@@ -63,19 +63,6 @@ unsigned api_timeout(const struct value *params)
 
 /* ---------------------------------------------------------------- connections */
 
-static struct author author_of(const struct api *a, const struct rpc_conn *conn)
-{
-    struct author who = {.kind = AUTHOR_PLAIN, .node = a->config.self};
-
-    if (!rpc_conn_is_local(conn)) {
-        who.address = rpc_conn_peer(conn);
-        return who;
-    }
-    who.uid = (uint32_t)rpc_conn_uid(conn);
-    who.kind = who.uid == 0 || who.uid == geteuid() ? AUTHOR_ROOT : AUTHOR_UNIX;
-    return who;
-}
-
 static void on_accepted(struct rpc_conn *conn, void *data)
 {
     struct api *a = data;
@@ -83,7 +70,7 @@ static void on_accepted(struct rpc_conn *conn, void *data)
 
     c->api = a;
     c->rpc = conn;
-    c->caller = (struct caller){.author = author_of(a, conn), .address = rpc_conn_peer(conn)};
+    c->caller = (struct caller){.address = rpc_conn_peer(conn)};
     c->next = a->connections;
     c->at = &a->connections;
     if (c->next != NULL)
@@ -99,6 +86,7 @@ static void connection_end(struct connection *c)
         c->next->at = c->at;
     if (c->follows)
         c->api->follower_count--;
+    free(c->dismissal.why);
     free(c);
 }
 
@@ -196,6 +184,10 @@ uint32_t api_open(const struct api_config *config, struct api **ret, char **ret_
         goto failed;
     lists_open(a);
     a->journal = journal_open(config->loop);
+    a->seen.complete_ms = clock_boot_ms();
+    second_look_open(a);
+    uv_timer_init(config->loop, &a->dismiss_timer);
+    a->dismiss_timer.data = a;
     *ret = a;
     return 0;
 
@@ -213,6 +205,8 @@ void api_close(struct api *a)
 {
     a->closing = true;
     lists_close(a);
+    second_look_close(a);
+    uv_close((uv_handle_t *)&a->dismiss_timer, NULL);
     journal_close(a->journal);
     rpc_server_close(a->unix_server);
     rpc_server_close(a->tcp_server);
@@ -223,6 +217,7 @@ void api_close(struct api *a)
 void api_free(struct api *a)
 {
     assert(a->connections == NULL);
+    seen_release(&a->seen);
     journal_free(a->journal);
     free(a);
 }

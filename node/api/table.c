@@ -62,6 +62,14 @@ static const struct method methods[] = {
          BOOL("force")),
     CALL("cluster.digest", READ, READS, SERVE(digest)),
 
+    CALL("identity.get", NONE, READS, SERVE(identity)),
+    CALL("access.list", READ, READS, SERVE(access_list)),
+    CALL("access.grant", FULL, CHANGES, BUILD(ACCESS_SET, access_grant), NAME, TEXT("access")),
+    CALL("access.deny", FULL, CHANGES, BUILD(ACCESS_SET, access_deny), NAME),
+    CALL("access.remove", FULL, CHANGES, BUILD(ACCESS_SET, access_remove), NAME),
+    CALL("cluster.secure", FULL, CHANGES, BUILD_BY(secure, CLUSTER_SECURE, secure), BOOL("check"),
+         BOOL("off")),
+
     CALL("node.list", READ, READS, ANSWER(nodes)),
     CALL("node.get", READ, READS, ANSWER(node), NAME),
     CALL("node.pause", FULL, CHANGES, BUILD(NODE_PAUSE, pause), NAME, BOOL("drain"),
@@ -177,6 +185,8 @@ static const struct method methods[] = {
     CALL("peer.type", MEMBER, READS, SERVE(peer_type), NAME, BOOL("describe")),
     CALL("peer.watchdog", MEMBER, CHANGES, SERVE(watchdog), BOOL("begin"), BOOL("force")),
     CALL("peer.output", MEMBER, READS, SERVE(output), NAME, INTEGER("lines"), INTEGER("after")),
+    CALL("peer.seen", MEMBER, READS, SERVE(seen)),
+    CALL("peer.unlisted", MEMBER, READS, SERVE(unlisted)),
     CALL("peer.reached", KNOWN, TELLS, HEAR(reached), INTEGER("term"), INTEGER("index")),
     CALL("peer.renew", MEMBER, TELLS, HEAR(renewal), INTEGER("node"), INTEGER("incarnation"),
          INTEGER("seq"), INTEGER("flags")),

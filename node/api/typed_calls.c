@@ -1,14 +1,12 @@
 /* Serves the calls that may need the description of a type first: type.get, resource.create and
  * resource.set. For the built-in types they wait for nothing. */
-#include <assert.h>
 #include <stdio.h>
-#include <stdlib.h>
 
 #include "base/error.h"
-#include "base/memory.h"
 #include "net/msgpack.h"
 #include "node/api/build.h"
 #include "node/api/handlers.h"
+#include "node/api/held.h"
 #include "node/api/private.h"
 #include "node/api/secrets.h"
 #include "node/api/type_search.h"
@@ -17,33 +15,6 @@
 #include "resources/types/types.h"
 
 enum { CATCH_UP_MS = 2000 };
-
-/* A call that waits. */
-struct held {
-    struct request request; /* Without `caller`; `params` are in `arena`. */
-    struct arena arena;
-};
-
-static struct held *hold(const struct request *r)
-{
-    struct held *h = xcalloc(1, sizeof *h);
-    struct bytes copy = BYTES_INIT;
-    struct msgpack_sink m;
-
-    h->request = (struct request){.api = r->api, .method = r->method, .rpc = r->rpc};
-    msgpack_sink_init(&m, &copy);
-    sink_value(&m.sink, r->params);
-    uint32_t code = msgpack_read(copy.data, copy.len, &h->arena, &h->request.params);
-    assert(code == 0);
-    bytes_release(&copy);
-    return h;
-}
-
-static void held_free(struct held *h)
-{
-    arena_release(&h->arena);
-    free(h);
-}
 
 static const char *text_in(const struct request *r, const char *key)
 {
@@ -116,7 +87,7 @@ void serve_type(const struct request *r)
     else if (!type_is_member(name) || value_is_true(r->params, "stale"))
         reply_type(r, t);
     else
-        type_search(r->api, name, search_ms(r), on_found_to_show, hold(r));
+        type_search(r->api, name, search_ms(r), on_found_to_show, held_new(r));
     arena_release(&a);
 }
 
@@ -137,7 +108,7 @@ static void on_found_to_change(const struct type_found *found, void *data)
 void serve_resource_create(const struct request *r)
 {
     if (type_is_member(text_in(r, "type")) && cluster_level(state_of(r)) >= TYPES_LEVEL)
-        type_search(r->api, text_in(r, "type"), search_ms(r), on_found_to_change, hold(r));
+        type_search(r->api, text_in(r, "type"), search_ms(r), on_found_to_change, held_new(r));
     else
         serve_change(r);
 }
@@ -190,5 +161,5 @@ void serve_resource_set(const struct request *r)
         serve_change(r);
     else
         relay_read(r->api->config.relay, search_ms(r) < CATCH_UP_MS ? search_ms(r) : CATCH_UP_MS,
-                   on_caught_up, hold(r));
+                   on_caught_up, held_new(r));
 }

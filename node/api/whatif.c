@@ -22,6 +22,7 @@
 #include "node/api/build.h"
 #include "node/api/handlers.h"
 #include "node/api/private.h"
+#include "node/api/rights.h"
 #include "node/relay.h"
 #include "node/replica.h"
 
@@ -45,6 +46,7 @@ struct before {
 struct whatif {
     uv_work_t work;
     struct api *api;
+    const struct method *method;
     struct rpc_request *request;
     uint64_t horizon_ms;
     struct bytes steps;    /* The calls, as they came. */
@@ -277,7 +279,8 @@ static void played(uv_work_t *work, int status)
         whatif_refuse(w);
         return;
     }
-    rpc_reply(w->request, &w->answer);
+    if (!rights_refuse_now(w->api, w->request, w->method))
+        rpc_reply(w->request, &w->answer);
     whatif_free(w);
 }
 
@@ -346,6 +349,7 @@ static const struct method *step_method(const struct value *step, char fault[PAR
     return NULL;
 }
 
+/* A step has no author: a reader may see what the call of an administrator would do. */
 static uint32_t build_step(struct whatif *w, const struct value *step, struct sink *s)
 {
     struct building b = {.api = w->api, .params = step, .rehearses = true};
@@ -421,6 +425,10 @@ static void whatif_read(uint32_t code, void *data)
     struct whatif *w = data;
     struct api *a = w->api;
 
+    if (rights_refuse_now(a, w->request, w->method)) {
+        whatif_free(w);
+        return;
+    }
     w->code = api_read_failure(a, code, w->fault, sizeof w->fault);
     if (w->code == 0 && a->rehearsals >= REHEARSALS_MAX)
         w->code = RPC_S_SERVER_TOO_BUSY;
@@ -446,6 +454,7 @@ void serve_whatif(const struct request *r)
     }
     struct whatif *w = xcalloc(1, sizeof *w);
     w->api = r->api;
+    w->method = r->method;
     w->request = r->rpc;
     w->horizon_ms = REHEARSAL_HORIZON_MS;
     value_get_uint(r->params, "horizon_ms", &w->horizon_ms);

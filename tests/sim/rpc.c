@@ -139,6 +139,7 @@ static void request(struct rpc_conn *c, const struct frame *f)
         if (c->handlers->notification != NULL)
             c->handlers->notification(c, f->method, v, c->data);
     } else {
+        c->unanswered++;
         r = sim_malloc(sizeof *r);
         *r = (struct rpc_request){c, f->id};
         c->handlers->request(c, r, f->method, v, c->data);
@@ -324,6 +325,13 @@ long rpc_conn_uid(const struct rpc_conn *c)
     return c->is_local ? 0 : -1;
 }
 
+unsigned rpc_conn_gids(const struct rpc_conn *c, const uint32_t **ret)
+{
+    (void)c;
+    *ret = NULL;
+    return 0;
+}
+
 bool rpc_conn_is_local(const struct rpc_conn *c)
 {
     return c->is_local;
@@ -393,6 +401,7 @@ void rpc_notify(struct rpc_conn *c, const char *method, const struct bytes *para
 
 static void reply(struct rpc_request *r, uint32_t code, const struct bytes *result)
 {
+    r->conn->unanswered--;
     if (!r->conn->closing)
         frame_send(r->conn, frame_new(FRAME_ANSWER, r->id, code, "", result));
     sim_free(r);
@@ -407,6 +416,11 @@ void rpc_reply_error(struct rpc_request *r, uint32_t code, const char *message)
 {
     (void)message;
     reply(r, code, NULL);
+}
+
+unsigned rpc_conn_unanswered(const struct rpc_conn *c)
+{
+    return c->unanswered;
 }
 
 struct rpc_conn *rpc_request_conn(const struct rpc_request *r)

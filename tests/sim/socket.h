@@ -21,6 +21,7 @@ struct rpc_conn {
     unsigned tries; /* To send what waits. */
     unsigned user_timeout_ms;
     uint64_t last_id;
+    unsigned unanswered; /* Requests of the other side. */
     struct call *calls;
     struct rpc_server *server;
     struct rpc_conn *next;

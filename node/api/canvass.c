@@ -1,0 +1,179 @@
+#include "node/api/canvass.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/clock.h"
+#include "base/error.h"
+#include "base/memory.h"
+#include "net/msgpack.h"
+#include "node/api/private.h"
+#include "node/api/rights.h"
+#include "node/peers.h"
+#include "node/relay.h"
+#include "node/replica.h"
+
+enum { DIAL_MS = 900, DIAL_LOOK_MS = 10, ANSWER_MS = 1000 };
+
+struct question {
+    struct canvass *canvass;
+    uint32_t node;
+    bool to_ask;
+};
+
+struct canvass {
+    struct api *api;
+    const struct canvass_plan *plan;
+    const struct method *method;
+    struct rpc_request *request;
+    uv_timer_t timer; /* Runs while connections are made. */
+    uint64_t dial_until_ms;
+    unsigned waiting; /* Answers still to come, and 1 for the timer. */
+    unsigned count;
+    struct question questions[NODES_MAX];
+    struct canvass_answer answers[NODES_MAX];
+    struct arena arena;
+};
+
+static void one_less(struct canvass *c)
+{
+    struct bytes result = BYTES_INIT;
+    struct msgpack_sink m;
+
+    if (--c->waiting > 0)
+        return;
+    if (!rights_refuse_now(c->api, c->request, c->method)) {
+        msgpack_sink_init(&m, &result);
+        c->plan->write_answer(replica_cluster(c->api->config.replica), c->answers, c->count,
+                              &m.sink);
+        rpc_reply(c->request, &result);
+        bytes_release(&result);
+    }
+    arena_release(&c->arena);
+    free(c);
+}
+
+/* Keep `encoded` as the answer to `q`, and release it. */
+static void keep(struct question *q, struct bytes *encoded)
+{
+    struct canvass *c = q->canvass;
+    const struct value *result;
+
+    if (msgpack_read(encoded->data, encoded->len, &c->arena, &result) == 0)
+        c->answers[q - c->questions].result = result;
+    bytes_release(encoded);
+}
+
+static void on_answer(uint32_t code, const char *message, const struct value *result, void *data)
+{
+    struct question *q = data;
+    struct bytes encoded = BYTES_INIT;
+    struct msgpack_sink m;
+
+    (void)message;
+    if (code == 0) {
+        msgpack_sink_init(&m, &encoded);
+        sink_value(&m.sink, result);
+        keep(q, &encoded);
+    }
+    one_less(q->canvass);
+}
+
+/* Ask the nodes that are connected. Returns whether a connection is still being made. */
+static bool ask(struct canvass *c)
+{
+    struct peers *peers = c->api->config.peers;
+    bool dialling = false;
+
+    for (struct question *q = c->questions; q < c->questions + c->count; q++) {
+        struct rpc_conn *conn = q->to_ask ? peers_get(peers, q->node) : NULL;
+
+        if (conn != NULL) {
+            q->to_ask = false;
+            c->waiting++;
+            rpc_call(conn, c->plan->method, NULL, ANSWER_MS, on_answer, q);
+        }
+        dialling = dialling || (q->to_ask && peers_is_dialling(peers, q->node));
+    }
+    return dialling;
+}
+
+static void on_timer_closed(uv_handle_t *handle)
+{
+    one_less(handle->data);
+}
+
+static void on_timer(uv_timer_t *timer)
+{
+    struct canvass *c = timer->data;
+
+    if (c->api->closing || !ask(c) || clock_boot_ms() >= c->dial_until_ms)
+        uv_close((uv_handle_t *)timer, on_timer_closed);
+}
+
+static void begin(struct canvass *c)
+{
+    const struct api *a = c->api;
+    const struct cluster *state = replica_cluster(a->config.replica);
+
+    for (const struct node *n = cluster_next_node(state, NULL); n != NULL;
+         n = cluster_next_node(state, n)) {
+        struct question *q = &c->questions[c->count];
+        struct bytes encoded = BYTES_INIT;
+        struct msgpack_sink m;
+
+        *q = (struct question){c, n->id, n->id != a->config.self && n->state != NODE_DOWN};
+        c->answers[c->count++].node = arena_strndup(&c->arena, n->name, strlen(n->name));
+        if (n->id != a->config.self)
+            continue;
+        msgpack_sink_init(&m, &encoded);
+        c->plan->write_own(a, &m.sink);
+        keep(q, &encoded);
+    }
+    c->waiting = 1;
+    c->dial_until_ms = clock_boot_ms() + DIAL_MS;
+    uv_timer_init(a->config.loop, &c->timer);
+    c->timer.data = c;
+    uv_timer_start(&c->timer, on_timer, 0, DIAL_LOOK_MS);
+}
+
+static void on_caught_up(uint32_t code, void *data)
+{
+    struct canvass *c = data;
+    char message[READ_FAILURE_BYTES];
+
+    if (code == 0 && !c->api->closing) {
+        begin(c);
+        return;
+    }
+    code = api_read_failure(c->api, code != 0 ? code : ERROR_CLUSTER_NODE_SHUTTING_DOWN, message,
+                            sizeof message);
+    rpc_reply_error(c->request, code, message[0] != '\0' ? message : NULL);
+    free(c);
+}
+
+void canvass(const struct request *r, const struct canvass_plan *plan)
+{
+    struct canvass *c = xcalloc(1, sizeof *c);
+
+    c->api = r->api;
+    c->plan = plan;
+    c->method = r->method;
+    c->request = r->rpc;
+    if (value_is_true(r->params, "stale"))
+        begin(c);
+    else
+        relay_read(r->api->config.relay, api_timeout(r->params), on_caught_up, c);
+}
+
+void canvass_write_unanswered(const struct canvass_answer *answers, unsigned count, struct sink *s)
+{
+    uint32_t missing = 0;
+
+    for (unsigned i = 0; i < count; i++)
+        missing += answers[i].result == NULL;
+    sink_kv_array(s, "unanswered", missing);
+    for (unsigned i = 0; i < count; i++)
+        if (answers[i].result == NULL)
+            sink_str(s, answers[i].node);
+}
