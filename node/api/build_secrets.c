@@ -1,4 +1,4 @@
-/* What secrets mean for the commands that calls become: the last part of secrets.h. */
+/* Fills in masks that a call writes back, and warns of secrets at an eviction: see secrets.h. */
 #include <stdio.h>
 
 #include "base/bytes.h"
@@ -91,7 +91,7 @@ static uint32_t fill_items(struct building *b, struct property *p, const struct 
             code = refuse_mask(b, item, len - 1);
             break;
         }
-        if (b->rehearses) /* Else a reader could measure a secret against the limit of a value. */
+        if (b->rehearses) /* A reader must not measure a secret against the limit of a value. */
             value = item + len;
         bytes_append(&text, item, len);
         bytes_append(&text, value, strlen(value) + 1);

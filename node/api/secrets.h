@@ -31,7 +31,7 @@ struct secret_place {
     const struct fence_device *device;
     const char *name;  /* Of the property, or of the item of the property Secrets. */
     const char *value; /* As it is set. */
-    bool is_former;    /* It is no longer set, but the resource still runs with it. */
+    bool is_former;    /* The value is no longer set, but the resource still runs with it. */
 };
 /* Returns whether to go on. */
 typedef bool (*secret_visitor)(const struct secret_place *place, void *data);

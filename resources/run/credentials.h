@@ -24,7 +24,7 @@ const char *credentials_folder(const char *dir, uint64_t id, struct arena *a);
 /* Get the $CREDENTIALS_DIRECTORY in `folder`, in `a`. */
 const char *credentials_directory(const char *folder, struct arena *a);
 
-/* Who reads the files. */
+/* The user that reads the files. */
 struct credentials_reader {
     const char *user; /* NULL: the monitor's own. */
     const gid_t *gid; /* NULL: the user's. */

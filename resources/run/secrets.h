@@ -15,7 +15,7 @@ struct secret {
     const char *name;
     const char *bytes; /* Any bytes, and then a NUL. */
     size_t len;
-    bool is_credential; /* It is an item of the property Secrets, not a property of its own. */
+    bool is_credential; /* An item of the property Secrets, not a property of its own. */
 };
 
 /* A zeroed struct is an empty list. */

@@ -17,7 +17,7 @@ struct guardian *guardian_start(struct guardians *gs, const struct guardian_plan
                                 const struct guardian_events *events, void *data)
 {
     (void)gs, (void)plan, (void)events, (void)data;
-    abort(); /* Nothing is held, so nothing needs another guardian. */
+    abort(); /* The resource holds nothing, so it needs no second guardian. */
 }
 
 #define IGNORE(name)              \

@@ -1,4 +1,4 @@
-/* What the fuzz targets share. A target is tests/fuzz/NAME.c with its corpus in
+/* Helpers of the fuzz targets. A target is tests/fuzz/NAME.c with its corpus in
  * tests/fuzz/corpus/NAME; the Makefile and scripts/fuzz find it by that folder. */
 #ifndef HOLDFAST_TESTS_FUZZ_H
 #define HOLDFAST_TESTS_FUZZ_H

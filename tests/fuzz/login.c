@@ -6,7 +6,7 @@
 #include "net/msgpack.h"
 #include "tests/fuzz/fuzz.h"
 
-/* What a login knows must survive its file. */
+/* The facts of a login must survive its file. */
 static void write_and_read(const struct login *l)
 {
     static struct address_list addresses;

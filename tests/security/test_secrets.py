@@ -335,7 +335,8 @@ def reading_calls(site):
     special = {"history.get": [{"index": i} for i in range(1, index + 1, 7)],
                "whatif.run": [{"steps": steps}], "events.list": [{"limit": 10000}],
                "events.follow": [], "operation.get": [{"id": i} for i in range(index)]}
-    for method, rest in re.findall(r'CALL\("([\w.]+)", (?:NONE|READ|FULL|LOCAL), READS,(.*)', table):
+    rows = re.findall(r'CALL\("([\w.]+)", (?:NONE|READ|FULL|LOCAL), READS,(.*)', table)
+    for method, rest in rows:
         named = [{"name": name} for name in names] if re.search(r"\bNAME\b", rest) else [{}]
         for params in special.get(method, named):
             yield method, params

@@ -106,8 +106,8 @@ def test_a_unit_that_the_boot_starts_without_being_enabled_is_left_alone(node, b
 
 def test_its_secrets_are_credentials_of_the_unit(node):
     node.sh("mount --make-shared /run")  # As on a real machine: systemd mounts credentials there.
-    u = Unit(node, "User=nobody\nExecStart=/bin/sh -c 'cp ${CREDENTIALS_DIRECTORY}/pw /tmp/NAME.got; "
-                   "exec /bin/sleep 8NUMBER'\n", "Secrets=pw=open-sesame")
+    u = Unit(node, "User=nobody\nExecStart=/bin/sh -c 'cp ${CREDENTIALS_DIRECTORY}/pw "
+                   "/tmp/NAME.got; exec /bin/sleep 8NUMBER'\n", "Secrets=pw=open-sesame")
     u.online()
     wait_for(u.pids, "it runs")
     assert u.file("got").read_text() == "open-sesame"
