@@ -119,7 +119,8 @@ static struct attempt ask(struct visit *v, const struct call *call, struct arena
 
 static bool may_be_lost(uint32_t code)
 {
-    return code == RPC_S_CALL_FAILED || code == ERROR_TIMEOUT || code_is_of_node_state(code);
+    return code == RPC_S_CALL_FAILED || code == ERROR_TIMEOUT || code == RPC_S_SERVER_TOO_BUSY ||
+           code_is_of_node_state(code);
 }
 
 static int report(const struct visit *v, uint32_t code, const char *why)
@@ -129,7 +130,8 @@ static int report(const struct visit *v, uint32_t code, const char *why)
     why = text_clean(a, why, strlen(why));
     if (code != RPC_S_SERVER_UNAVAILABLE) {
         cli_report(v->cli, v->about, code, why,
-                   code == ERROR_ACCESS_DENIED ? "on a member: holdfast access list --invitations" : NULL);
+                   code == ERROR_ACCESS_DENIED ? "on a member: holdfast access list --invitations"
+                                               : NULL);
         return CLI_FAILED;
     }
     cli_report(v->cli, v->about, code, arena_printf(a, "no member answers: %s", why),

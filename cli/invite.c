@@ -1,5 +1,5 @@
-/* `holdfast node invite` and `holdfast user invite`. The command makes the token itself: the cluster
- * gets only what it needs to check it (net/proof.h). */
+/* `holdfast node invite` and `holdfast user invite`. The command makes the token itself: the
+ * cluster gets only what it needs to check it (net/proof.h). */
 #include <stdlib.h>
 #include <string.h>
 

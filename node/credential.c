@@ -12,7 +12,8 @@ uint32_t credential_of_file(const struct config *config, struct credential *ret,
     struct joined member;
     char *why = NULL;
 
-    *ret = (struct credential){.kind = config->tls.authority != NULL ? PROOF_AUTHORITY : PROOF_NONE};
+    *ret =
+        (struct credential){.kind = config->tls.authority != NULL ? PROOF_AUTHORITY : PROOF_NONE};
     if (config->secret == NULL)
         return 0;
     uint32_t code = proof_read_secret(config->secret, &ret->keys, &why);

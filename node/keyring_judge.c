@@ -29,10 +29,9 @@ void keyring_review_vouched(struct keyring *k)
     for (struct vouched *v = k->vouched; v < k->vouched + NODES_MAX; v++) {
         struct voucher again;
 
-        if (v->voucher.node != 0 &&
-            (is_listed(&v->voucher.key, &k->now.list) ||
-             !chain_leads_to(k, v->chain.data, v->chain.len, v->voucher.node, &v->voucher.key,
-                             &again)))
+        if (v->voucher.node != 0 && (is_listed(&v->voucher.key, &k->now.list) ||
+                                     !chain_leads_to(k, v->chain.data, v->chain.len,
+                                                     v->voucher.node, &v->voucher.key, &again)))
             v->voucher.node = 0;
     }
 }
@@ -83,8 +82,7 @@ bool keyring_is_superseded(const struct keyring *k, uint32_t id, const struct tl
     struct key_version theirs = {0};
 
     return e != NULL && e->standing == KEY_MEMBER && peer != NULL && peer->distrust == NULL &&
-           !key_entry_has(e, &peer->key) &&
-           value_get_u32(claim, "keys_epoch", &theirs.epoch) &&
+           !key_entry_has(e, &peer->key) && value_get_u32(claim, "keys_epoch", &theirs.epoch) &&
            value_get_uint(claim, "keys_index", &theirs.index) &&
            key_version_is_newer(k->now.list.version, theirs);
 }

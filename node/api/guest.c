@@ -146,13 +146,13 @@ static const char *spent_fault(struct guest *g, const struct invitation *i)
     const struct node *n = cluster_node_by_name(cluster_of(g), i->name);
     const char *noun = i->role == INVITE_NODE ? "node" : "user";
     bool is_used = !key_id_is_none(&i->used_by);
-    /* `node join` may be repeated on the machine that has joined. It only looks, and shows a key of
-     * its own. */
-    bool is_repeated = i->role == INVITE_NODE && g->cmd.kind == 0 && n != NULL && g->disk != NULL &&
-                       g->disk[0] != '\0' && strcmp(n->disk, g->disk) == 0;
+    /* `node join` may be repeated on the machine that has joined. It proposes nothing, and shows a
+     * key of its own. The state judges whether a command may be repeated. */
+    bool is_repeated = g->cmd.kind != 0 ? key_id_equal(&i->used_by, &g->tls.key)
+                                        : n != NULL && g->disk != NULL && g->disk[0] != '\0' &&
+                                              strcmp(n->disk, g->disk) == 0;
 
-    if (is_used ? is_repeated || key_id_equal(&i->used_by, &g->tls.key)
-                : relay_now_ms(g->api->config.relay) <= i->until_ms)
+    if (is_used ? is_repeated : relay_now_ms(g->api->config.relay) <= i->until_ms)
         return NULL;
     return arena_printf(&g->arena,
                         "the invitation of %s %s. Ask for a new token: `holdfast %s invite %s`",

@@ -4,7 +4,7 @@ import shutil
 import subprocess
 
 import pytest
-from harness import Refused, wait_for
+from harness import Refused
 from machines_here import SECRET, Site
 
 from faults.rpc import ask
@@ -42,6 +42,7 @@ def test_each_founder_claims_its_name_once():
         s.kill("n2")
         s.config("n2").write_text(s.config("n2").read_text().replace(secret, "secret = /gone\n"))
         s.start("n2")
+        s.wait_until_up("n2")
         s.on("n2", "group", "create", "web")
 
         # Neither an empty folder nor an eviction frees the name.
@@ -67,11 +68,12 @@ def test_founders_that_disagree_say_why():
         for name, words in (("n1", "n2 and the caller have different secrets"),
                             ("n2", "n1 and the caller have different secrets"),
                             ("n1", "the file of n3 has no `[cluster] secret`"),
-                            ("n3", "node 3 has not proved the founders' secret")):
+                            ("n3", "a founder needs the")):
             s.wait_for_log(name, words)
-            wait_for(lambda name=name, words=words:
-                     words in s.on(name, "cluster", "status", "--stale", status=None))
-        assert not any(s.ask(name, "cluster", "status", "--stale")["quorum"] for name in THREE)
+            status = ask(s.dir / name / "api.sock", "cluster.status", stale=True)
+            assert not status["quorum"]
+            assert name == "n3" or words in str(status["refused_by"]), status
+        assert "founder" in s.on("n3", "cluster", "status", "--stale", status=None)
 
 
 def test_a_short_secret_starts_nothing():

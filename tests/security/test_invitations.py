@@ -3,7 +3,10 @@
 import concurrent.futures
 import contextlib
 import json
+import os
+import pathlib
 import shutil
+import signal
 
 import pytest
 from harness import Refused, Rpc, wait_for
@@ -27,6 +30,7 @@ def three_nodes():
         assert "node n2: Up as node 2" in s.run(*command[1:], *s.place("n2")).stdout
         s.tokens = [command[3], s.token("n2", "node", "n3")]
         s.run("node", "join", "-", "--witness", "--wait", *s.place("n3"), stdin=s.tokens[1])
+        wait_for(lambda: s.ask("n1", "cluster", "status")["voters"] == 3)
         yield s
 
 
@@ -46,7 +50,7 @@ def test_a_token_that_was_used_is_in_no_file(s):
                (token.split("@")[0].encode(), secret_of(token), derived(token, "guest"))]
     for path in s.dir.rglob("*"):
         with contextlib.suppress(OSError):  # Folders, sockets, and files that are gone.
-            data = path.read_bytes()
+            data = path.read_bytes().rstrip(b"\0")  # Most of a segment of the log.
             assert not any(secret in data for secret in secrets), path
 
 
@@ -126,11 +130,38 @@ def test_of_many_with_one_token_one_gets_in(s):
 def test_a_relayed_proof_is_refused_and_the_guest_says_nothing(s):
     middle = Middle(s.dir / "relay")
     token = s.token("n1", "user", "relayed")
+    listed = []
+
+    def relay(method, params):
+        for path in pathlib.Path("/proc").glob("[0-9]*/cmdline"):
+            with contextlib.suppress(OSError):
+                listed.append(path.read_bytes())
+        return member.call(method, **params)
+
     with contextlib.closing(Rpc(("127.0.0.1", s.ports["n1"]), tls=middle.tls)) as member, \
-            middle.listening(token, lambda method, params: member.call(method, **params)) as there:
+            middle.listening(token, relay) as there:
         assert "cannot prove that it is a member" in refused(s, "login", there)
     assert middle.heard == [("identity.prove", {"invitation": derived(token, "id")[:16]})]
+    # The command that waited for this answer had its token out of the process list by then.
+    assert [there.split("@")[0].encode() in words for words in listed
+            if words.endswith(there[there.index("@"):].encode() + b"\0")] == [False]
     s.run("login", token, user="relayed")
+
+
+def test_a_member_whose_copy_is_behind_knows_a_new_token(s):
+    leader = s.ask("n1", "cluster", "status")["leader"]
+    behind = next(name for name in ("n3", "n2") if name != leader)
+    pid = int((s.dir / behind / "pid").read_text())
+    tls = Middle(s.dir / "early").tls
+    with contextlib.closing(Rpc(("127.0.0.1", s.ports[behind]), tls=tls)) as member:
+        member.call("identity.get")
+        os.kill(pid, signal.SIGSTOP)
+        try:
+            token = s.token(leader, "user", "early")
+            asked = member.send("identity.prove", invitation=derived(token, "id")[:16])
+        finally:
+            os.kill(pid, signal.SIGCONT)
+        assert len(member.answer(asked)["proof"]) == 32
 
 
 def test_a_replayed_proof_is_refused_even_with_the_key_of_its_guest(s):
