@@ -1,4 +1,4 @@
-/* What a node receives: from whom, and how much of it it holds. */
+/* Messages that a node receives: their sender, and the memory that they may hold. */
 #include <criterion/criterion.h>
 #include <string.h>
 

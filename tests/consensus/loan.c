@@ -1,4 +1,4 @@
-/* What the real raft_uv does with the messages that a loan gives it. */
+/* A loan with the real raft_uv behind it. */
 #include "consensus/loan.h"
 
 #include <criterion/criterion.h>

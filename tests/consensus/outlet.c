@@ -1,4 +1,4 @@
-/* What a node sends: order, bounds, snapshots in pieces. */
+/* Messages that a node sends: their order, their bounds, snapshots in pieces. */
 #include <criterion/criterion.h>
 
 #include "base/error.h"

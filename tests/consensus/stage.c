@@ -58,7 +58,7 @@ static void on_far_request(struct rpc_conn *c, struct rpc_request *r, const char
     s->far.calls++;
     s->far.conn = c;
     if (s->far.is_silent && s->far.call != NULL)
-        rpc_reply(s->far.call, NULL); /* Its connection is gone. */
+        rpc_reply(s->far.call, NULL); /* The former call's connection is gone. */
     if (s->far.is_silent)
         s->far.call = r;
     else if (s->far.code != 0)

@@ -13,11 +13,11 @@ struct stage {
     uv_timer_t tick;
     unsigned ticks;
     uv_check_t turn_end;
-    struct transport *transport; /* Its disk is "disk-1". */
+    struct transport *transport; /* Node 1, with the disk "disk-1". */
     bool is_closing;
     unsigned closed;
 
-    /* What the transport is told, and what it tells. */
+    /* Answers to the transport, and counts of its calls. */
     const char *key_refusal;
     bool refuses_snapshots;
     unsigned outlived, marks_judged;
@@ -25,13 +25,13 @@ struct stage {
     unsigned received;
     struct raft_message last_received; /* Owned. */
     unsigned accepted;
-    uv_stream_t *stream; /* What it has handed to raft_uv last; owned. */
+    uv_stream_t *stream; /* The stream last handed to raft_uv; owned. */
     unsigned sent_detached;
 
     struct {
         struct rpc_server *server;
         char address[64];
-        uint32_t id, code, wire; /* What it answers; `code` is an error. */
+        uint32_t id, code, wire; /* The answer to raft.connect; `code` is an error. */
         const char *disk;
         bool is_silent;
         struct rpc_request *call; /* The raft.connect that it is silent about. */
