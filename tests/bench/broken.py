@@ -22,6 +22,7 @@ os.environ.setdefault("HOLDFAST_TEST_MODE", "release")
 sys.path.insert(0, str(TOP / "tests" / "cluster"))
 
 from harness import Broken, Refused, Rpc  # noqa: E402
+from faults.identities import make_secret  # noqa: E402
 from contenders import Failed, free_ports  # noqa: E402
 
 PORT = 7400
@@ -177,7 +178,7 @@ class Deaths:
 
 
 class Cluster:
-    def __init__(self, folder, mode, profile, net, level="info"):
+    def __init__(self, folder, mode, profile, net, level="info", secured=True):
         self.dir = pathlib.Path(folder)
         self.names = list(net.addresses)
         self.net = net
@@ -185,12 +186,14 @@ class Cluster:
         self.supervisors = {}
         self.rpcs = {}
         peers = " ".join(f"{n}={a}" for n, a in net.addresses.items())
+        self.dir.mkdir(parents=True, exist_ok=True)
+        secret = f"secret = {make_secret(self.dir / 'secret')}\n" if secured else ""
         for n in self.names:
             (self.dir / n).mkdir(parents=True)
             (self.dir / n / "holdfast.conf").write_text(
                 f"[node]\nname = {n}\ndata = {self.dir / n}\nsocket = {self.socket(n)}\n"
                 f"log = {self.dir / n}/log\nlevel = {level}\n\n"
-                f"[cluster]\nname = bench\npeers = {peers}\nprofile = {profile}\n")
+                f"[cluster]\nname = bench\npeers = {peers}\nprofile = {profile}\n{secret}")
 
     def socket(self, node):
         return self.dir / node / "api.sock"

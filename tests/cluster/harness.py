@@ -1,9 +1,11 @@
 """Whole clusters of real processes on loopback, for the tests in this folder.
 
 A Cluster is made by scripts/cluster in a temporary folder and gone, with every
-process, when its `with` block ends. Rpc speaks docs/api.md directly.
+process, when its `with` block ends. Rpc speaks docs/api.md directly. A cluster is
+secured, and `holdfast --connect` is logged in to it; tests that play nodes ask for an open one.
 """
 
+import atexit
 import contextlib
 import itertools
 import json
@@ -21,7 +23,8 @@ import time
 TOP = pathlib.Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(TOP / "tests"))
 
-from faults.rpc import Broken, Refused, Rpc, ask_all, ask_digests  # noqa: E402,F401
+from faults.rpc import Broken, Refused, Rpc, Tls, ask_all, ask_digests  # noqa: E402,F401
+from faults.identities import token_in  # noqa: E402
 
 MODE = os.environ.get("HOLDFAST_TEST_MODE", "debug")
 BIN = TOP / "build" / MODE
@@ -30,6 +33,10 @@ SLOW = 4 if MODE != "release" else 1  # Sanitizers make everything slower.
 # For tests in which no healthy node may lose its lease, or with it its services: what the
 # profile gives is for release builds, and is held to there.
 ROOMY_LEASE_MS = 2000 * SLOW if MODE != "release" else None
+
+# Tests neither see the user's own logins, nor leave any there.
+LOGINS = os.environ["HOLDFAST_LOGINS"] = tempfile.mkdtemp(prefix="holdfast-logins-")
+atexit.register(shutil.rmtree, LOGINS, ignore_errors=True)
 
 IO_PENDING = 997
 RETRIED = (70, 21, 1236, 1460, 5072, 5073, 5925)  # Not for good: ask again, or another node.
@@ -135,11 +142,13 @@ def wait_for(condition, seconds=30, describe=None):
 
 class Cluster:
     def __init__(self, count=3, profile="default", directory=None, small_disks=0, freezable=False,
-                 lease_ms=None, mounts=None):
+                 lease_ms=None, mounts=None, secured=True):
         """`small_disks`: MiB of a tmpfs of its own for each node (needs root). `freezable`: the
         folder of each is a file system that fsfreeze(8) knows (the same). `lease_ms`:
         instead of the profile's. `mounts`: nodes get mounts of their own, "shared", which lets
-        services run in a PID namespace, or "private", which does not (needs root)."""
+        services run in a PID namespace, or "private", which does not (needs root). `secured`
+        false: an open cluster, whose ports take plain calls from anybody."""
+        self.secured = secured
         self.mounts = ["unshare", "--mount", "--propagation", mounts] if mounts else []
         self.small_disks = small_disks
         self.freezable = freezable
@@ -175,7 +184,7 @@ class Cluster:
                 self.mount_disks()
             made = self.script("up", "-n", str(self.count), "--profile", self.profile, "--mode",
                                MODE, *(["--lease-ms", str(self.lease_ms)] if self.lease_ms else []),
-                               check=False)
+                               *([] if self.secured else ["--open"]), check=False)
             assert made.returncode == 0, made.stderr + made.stdout
         except BaseException:
             self.__exit__(True, None, None)
@@ -224,6 +233,22 @@ class Cluster:
     def port(self, node):
         text = (self.dir / node / "holdfast.conf").read_text()
         return int(next(l for l in text.splitlines() if f"{node}=127" in l).rpartition(":")[2])
+
+    def tcp(self, node):
+        """A connection to the node's port, with full access."""
+        return Rpc(("127.0.0.1", self.port(node)),
+                   tls=Tls.of_login(self.dir / "login") if self.secured else None)
+
+    def admit_by_secret(self, at="n1"):
+        """From now on, nodes join without a token. Returns the line for their [cluster]."""
+        if not self.secured:
+            return ""
+        self.cli(at, "cluster", "set", "JoinSecret=always")
+        return f"secret = {self.dir}/secret\n"
+
+    def invite(self, kind, name, *options, at="n1"):
+        """The token for a "node" or a "user"."""
+        return token_in(self.cli(at, kind, "invite", name, *options).stdout)
 
     def cli(self, node, *args, check=True, timeout=120):
         env = dict(os.environ, HOLDFAST_SOCKET=str(self.socket(node)))

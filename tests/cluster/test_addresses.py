@@ -133,6 +133,7 @@ def test_one_that_accepts_and_hangs_up_is_passed_over():
 def test_clients_leave_a_node_that_is_cut_off(clusapi, monkeypatch):
     monkeypatch.setenv("HOLDFAST_TIMEOUT_MS", "4000")
     with cluster_of("loopback") as c:
+        c.log_in()
         where = ",".join(re.search(r"listen = (.*)", (c.dir / n / "holdfast.conf").read_text())[1]
                          for n in c.names)
         handle = clusapi.OpenCluster(where)

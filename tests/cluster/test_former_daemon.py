@@ -31,7 +31,7 @@ def say_for(cluster, speaker, to, **command):
 
 
 def test_node_does_not_stay_leaving_by_the_word_of_a_daemon_that_is_gone():
-    with Cluster(lease_ms=LEASE_MS) as c:
+    with Cluster(lease_ms=LEASE_MS, secured=False) as c:
         client = Client(c)
         leader = c.leader()
         node = next(n for n in c.names if n != leader)

@@ -1,4 +1,7 @@
-"""`holdfast node join`: a machine becomes a member, and one that lost its data comes back."""
+"""`holdfast node join`: a machine becomes a member, and one that lost its data comes back.
+
+The clusters are open. tests/security/test_invitations.py joins secured ones, by tokens.
+"""
 
 import contextlib
 import json
@@ -84,7 +87,7 @@ def corrupt_log(cluster, name):
 
 
 def test_a_machine_joins_by_one_command():
-    with Cluster(2, profile="fast") as c:
+    with Cluster(2, profile="fast", secured=False) as c:
         done = add(c, "n3")
         assert "Up as node 3" in done.stdout, done.stdout
         text = (c.dir / "n3" / "holdfast.conf").read_text()
@@ -106,7 +109,7 @@ def test_a_machine_joins_by_one_command():
 
 def test_a_node_that_was_recovered_by_mistake_comes_back_to_the_others():
     """It brings its own epoch along as little as its log: they would end for a later one."""
-    with Cluster(3, profile="fast") as c:
+    with Cluster(3, profile="fast", secured=False) as c:
         c.script("kill", "n2")
         c.script("kill", "n3")
         wait_for(lambda: c.cli("n1", "cluster", "recover", "--yes", check=False).returncode == 0, 120)
@@ -136,7 +139,7 @@ def refused(cluster, code, *words):
 
 
 def test_what_is_refused_and_why():
-    with Cluster(1, profile="fast") as c:
+    with Cluster(1, profile="fast", secured=False) as c:
         folder = c.dir / "n2"
         folder.mkdir()
         conf = folder / "holdfast.conf"
@@ -150,7 +153,7 @@ def test_what_is_refused_and_why():
         assert "address" in refused(c, 87, seed(c), *words[:-2])
         assert "is in use" in refused(c, 170, seed(c), *words[:-1], seed(c))
         # The life of another cluster.
-        with Cluster(1, profile="fast") as other:
+        with Cluster(1, profile="fast", secured=False) as other:
             other.script("stop")
             data = other.dir / "n1"
             assert "no member of cluster" in refused(
@@ -170,7 +173,7 @@ def test_what_is_refused_and_why():
 
 
 def test_a_corrupt_log_is_replaced_by_one_command():
-    with Cluster(3, profile="fast") as c:
+    with Cluster(3, profile="fast", secured=False) as c:
         c.cli("n1", "group", "create", "web")
         c.cli("n1", "resource", "create", "web/server", "--type", "dummy")
         c.cli("n1", "group", "online", "web", "--wait")
@@ -219,7 +222,7 @@ def settings_of(cluster, name):
 
 def test_a_node_that_is_replaced_keeps_what_is_set_for_it():
     """Also if a group may run nowhere else, which then goes on there."""
-    with Cluster(3, profile="fast") as c:
+    with Cluster(3, profile="fast", secured=False) as c:
         for words in (["fence", "create", "pdu", "agent=fence_dummy", "ip=127.0.0.1"],
                       ["fence", "level", "n3", "1", "pdu"],
                       ["node", "set", "n3", "Site=berlin", "Rack=r7", "Capacities=memory=64"],
@@ -246,7 +249,7 @@ def test_a_node_that_is_replaced_keeps_what_is_set_for_it():
 
 
 def test_an_evicted_node_comes_back():
-    with Cluster(3, profile="fast") as c:
+    with Cluster(3, profile="fast", secured=False) as c:
         c.cli("n1", "node", "evict", "n3", "--force")
         replace(c, "n3")  # At once: its old life is just ending.
         assert member(c, "n3")["state"] == "Up" and member(c, "n3")["id"] == 4
@@ -254,7 +257,7 @@ def test_an_evicted_node_comes_back():
 
 
 def test_a_new_disk_and_steps_that_were_broken_off():
-    with Cluster(3, profile="fast") as c:
+    with Cluster(3, profile="fast", secured=False) as c:
         conf = c.dir / "n3" / "holdfast.conf"
         # It lives elsewhere: another folder of the same name must not take its place.
         text = conf.read_text()
@@ -297,7 +300,7 @@ def test_a_new_disk_and_steps_that_were_broken_off():
 
 
 def test_replacing_a_node_that_runs_elsewhere_ends_with_the_timeout(tmp_path):
-    with Cluster(3) as c:
+    with Cluster(3, secured=False) as c:
         done = join(c, "--replace", seed(c), "--name", "n3", "--data", str(tmp_path / "data"),
                     "--config", str(tmp_path / "holdfast.conf"), "--timeout", "5",
                     "--address", f"127.0.0.1:{free_port()}", check=False)
@@ -307,7 +310,7 @@ def test_replacing_a_node_that_runs_elsewhere_ends_with_the_timeout(tmp_path):
 
 def test_who_waits_for_a_parent_that_would_start_it_again():
     """A parent in its pause has no lock: it would start the daemon on what is half moved."""
-    with Cluster(3, profile="fast") as c:
+    with Cluster(3, profile="fast", secured=False) as c:
         pid = int((c.dir / "n3" / "supervisor.pid").read_text())
         os.kill(pid, signal.SIGSTOP)
         try:

@@ -74,7 +74,8 @@ def test_a_node_with_a_longer_lease_is_waited_for(level, tmp_path):
     """Files are changed one after the other, and the last node is cut off before its turn."""
     path = pathlib.Path(tmp_path / "stamps")
     with cluster_of("loopback", settings={"timing": {"lease_ms": LONG_MS},
-                                          "node": {"functional_level": level}}) as c:
+                                          "node": {"functional_level": level}},
+                    secured=level >= 3) as c:
         client = Client(c)
         start_stamping(client, "n3", path)
         client.close()

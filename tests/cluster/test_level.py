@@ -47,7 +47,7 @@ def level(cluster, name="n1"):
 
 
 def test_a_rolling_upgrade():
-    with Cluster(3, profile="fast") as c:
+    with Cluster(3, profile="fast", secured=False) as c:
         assert level(c) == NEWEST  # As its founder knows.
         old_cluster(c)
         assert level(c) == 1
@@ -100,7 +100,7 @@ def new_is_refused(client):
 
 
 def test_older_programs_end_and_harm_nothing():
-    with Cluster(3, profile="fast") as c:
+    with Cluster(3, profile="fast", secured=False) as c:
         old = member(c, "n3")
         c.script("stop", "n3")
         hold_back(c, "n3", 1)
@@ -117,7 +117,7 @@ def test_older_programs_end_and_harm_nothing():
 
 
 def test_a_new_node_must_know_the_level():
-    with Cluster(1, profile="fast") as c:
+    with Cluster(1, profile="fast", secured=False) as c:
         (c.dir / "n2").mkdir()
         join(c, seed(c), *words_for(c, "n2"), "--no-start")
         hold_back(c, "n2", 1)
@@ -145,7 +145,7 @@ def test_a_new_node_must_know_the_level():
 
 def test_what_a_restart_finds_in_a_snapshot():
     """The level is in snapshots, too: a new node gets one, and the log after it."""
-    with Cluster(3, profile="fast") as c:
+    with Cluster(3, profile="fast", secured=False) as c:
         old_cluster(c)
         for name in c.names:
             restart(c, name)
@@ -190,7 +190,7 @@ def test_every_node_tells_which_program_each_node_runs(tmp_path):
         return [n["version"] for n in cluster.json(name, "node", "list")]
 
     # With private mounts nodes have more to say to each other, and so more connections.
-    with Cluster(3, profile="fast", mounts="shared" if os.geteuid() == 0 else None) as c:
+    with Cluster(3, profile="fast", mounts="shared" if os.geteuid() == 0 else None, secured=False) as c:
         for name in c.names:
             wait_for(lambda: versions(c, name) == [today] * 3, describe=lambda: versions(c, name))
         c.script("stop", "n2")

@@ -11,7 +11,7 @@ from harness import BIN, TOP, Cluster, wait_for
 def test_a_script_in_python():
     text = (TOP / "docs" / "api.md").read_text()
     script = re.search(r"```python\n(.*?)```", text, re.S)[1]
-    with Cluster(2) as c:
+    with Cluster(2, secured=False) as c:
         c.cli("n1", "group", "create", "web")
         c.cli("n1", "resource", "create", "web/server", "--type", "dummy")
         c.cli("n1", "group", "online", "web", "--node", "n1", "--wait")

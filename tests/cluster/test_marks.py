@@ -313,7 +313,7 @@ def test_a_copy_that_waits_for_one_who_is_gone_does_not_forbid_to_recover():
 
 
 def test_one_that_dies_before_it_answers_is_not_waited_for():
-    with Cluster() as c:
+    with Cluster(secured=False) as c:
         c.script("kill", "n3")
         c.script("kill", "n2")
         with PlayedNode(c, "n3", lambda stage, params: None) as n3:
@@ -325,7 +325,7 @@ def test_one_that_dies_before_it_answers_is_not_waited_for():
 
 def test_a_machine_that_was_set_back_while_it_ran_ends():
     """With its memory: only the others know that its log was longer."""
-    with Cluster() as c:
+    with Cluster(secured=False) as c:
         c.script("kill", "n3")
         told = {"your_term": 1, "your_index": 1}
         with PlayedNode(c, "n3", lambda stage, params: told) as n3:

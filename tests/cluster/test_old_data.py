@@ -55,7 +55,7 @@ def unpack(cluster, archive):
 @pytest.mark.parametrize("archive", sorted(DATA.glob("level-*.tar.xz")), ids=lambda p: p.name)
 def test_what_is_stored_opens_whole(archive):
     level = int(archive.name[len("level-"):].partition(".")[0])
-    with Cluster(1) as c, contextlib.closing(Client(c)) as client:
+    with Cluster(1, secured=False) as c, contextlib.closing(Client(c)) as client:
         before = unpack(c, archive)
         assert client.ask("cluster.get")["level"] == level
         assert_holds(answers(client.ask), before)

@@ -119,7 +119,7 @@ def join_empty(cluster, name, seed):
         f"[node]\nname = {name}\ndata = {folder}\nsocket = {folder}/api.sock\nlog = {folder}/log\n"
         f"address = 127.0.0.1:{free_port()}\n"
         f"[cluster]\nname = local\njoin = 127.0.0.1:{cluster.port(seed)}\nprofile = fast\n"
-        f"{cluster.timing()}")
+        f"{cluster.admit_by_secret(seed)}{cluster.timing()}")
     start(cluster, name)
     cluster.wait_daemon(name)
 
@@ -140,7 +140,7 @@ def test_three_of_five_are_gone_and_one_goes_on():
         client.close()
         # As long as there is a leader there is nothing to recover; and never from elsewhere.
         assert refusal(c, "n1")[0] == INVALID_STATE
-        far = Rpc(("127.0.0.1", c.port("n1")))
+        far = c.tcp("n1")
         with pytest.raises(Refused) as e:
             far.call("cluster.survey")
         assert e.value.code == ACCESS_DENIED

@@ -7,7 +7,7 @@ import secrets
 import subprocess
 import time
 
-from . import memory, places, rot
+from . import identities, memory, places, rot
 from .errors import FaultError, Impossible, Wrong
 from .processes import FREEZABLE, PARTS
 from .rpc import Broken, Refused, ask
@@ -73,6 +73,10 @@ class Backend(abc.ABC):
     @abc.abstractmethod
     def inside(self, node, command):
         """Run a command of the shell where the node's services run. Its status."""
+
+    @abc.abstractmethod
+    def door(self, node):
+        """Its TCP port, by a way that no fault of the network closes (door.py)."""
 
     def stands_still(self, node):
         """True if the node is frozen in a way that its processes do not show (proc(5))."""
@@ -362,6 +366,24 @@ class Backend(abc.ABC):
                 self._replace(node)
                 for kind in ("rewound", "killed"):
                     s[kind] = [n for n in s[kind] if n != node]
+
+    def is_secured(self):
+        return self.ask_any("identity.get")["secured"]
+
+    def holdfast(self):
+        """The path of the command."""
+        return places.program("holdfast", self.state.read().get("mode", "release"))
+
+    def check_secured(self, what):
+        if not self.is_secured():
+            raise Impossible(f"{what} needs a secured cluster, and this one is open")
+
+    def rekey(self, nodes):
+        """Have each begin to change its key. It ends when all members have heard of it."""
+        nodes = self.check(nodes)
+        self.check_secured("a change of keys")
+        for node in nodes:
+            identities.rekey(self, node)
 
     def settings(self, nodes, section, values):
         """Write these into the nodes' files; in force from their next start on."""

@@ -15,6 +15,7 @@ Usage: holdfast-faults [CLUSTER] VERB ...
   save NODES                           a backup of each one's folder
   rewind NODES                         kill it, and put the backup back
   replace NODES                        it comes back empty
+  rekey NODES                          it changes its key
   settings NODES SECTION KEY=VALUE...  in its file, for its next start
   start [NODES] [--no-wait]            until they are members
   heal [KIND...]                       all, or some kinds of faults
@@ -24,7 +25,8 @@ Usage: holdfast-faults [CLUSTER] VERB ...
   random [OPTIONS]                     faults at random for a while, and a verdict
   prepare                              containers, for faults of disk and clock
   up [-n N] [--backend loopback|netns|containers]
-     [--profile NAME] [--mode MODE]    a cluster to be broken
+     [--profile NAME] [--mode MODE]
+     [--open]                          a cluster to be broken; secured, or open
   down [--now]                         its end, in order or by SIGKILL; of
                                        containers that others started: heal
 
@@ -246,6 +248,13 @@ def do_replace(c, words, _):
     say(f"{told.one_or_more(nodes, 'has', 'have')} come back empty")
 
 
+def do_rekey(c, words, _):
+    nodes, = arguments(words, 1, 1, "rekey NODES")
+    nodes = nodes_of(c, nodes)
+    c.rekey(nodes)
+    say(f"{told.one_or_more(nodes, 'has', 'have')} begun a change of key")
+
+
 def do_settings(c, words, _):
     if len(words) < 3 or not all(re.fullmatch(r"\w+=.*", w) for w in words[2:]):
         raise Usage("it is: settings NODES SECTION KEY=VALUE...")
@@ -450,7 +459,7 @@ def chooses(options):
 # The options that only one verb reads.
 OPTIONS_OF = {"random": ("--seed", "--minutes", "--faults", "--groups", "--probe", "--longest-gap",
                          "--clients", "--json", "--junit"),
-              "up": ("-n", "--backend", "--profile", "--mode"),
+              "up": ("-n", "--backend", "--profile", "--mode", "--open"),
               "partition": ("--one-way",), "start": ("--no-wait",), "down": ("--now",)}
 
 
@@ -476,6 +485,7 @@ def parse(argv):
     p.add_argument("--mode", choices=["release", "debug", "valgrind"],
                    default=os.environ.get("MODE", "release"))
     p.add_argument("-n", dest="count", type=int, default=3)
+    p.add_argument("--open", action="store_true")
     p.add_argument("--one-way", action="store_true")
     p.add_argument("--seed")
     p.add_argument("--minutes", type=positive, default=2)
@@ -542,7 +552,10 @@ def cluster_of(options):
 
 def up(options):
     more = {"project": options.project} if options.backend == "containers" else {}
-    c = make(options.backend, options.dir, options.count, options.profile, options.mode, **more)
+    c = make(options.backend, options.dir, options.count, options.profile, options.mode,
+             secured=not options.open, **more)
+    if options.backend == "loopback" and not options.open:
+        c.log_in()
     say(f"{told.members(c.names)}, in {c.state.path.parent}")
 
 
@@ -587,7 +600,7 @@ def main(argv=None):
         check_options(argv, verb, options)
         if verb != "up":
             return carry_out(verb, words, options)
-        arguments(words, 0, 0, "up [-n N] [--backend NAME] [--profile NAME] [--mode MODE]")
+        arguments(words, 0, 0, "up [-n N] [--backend NAME] [--profile NAME] [--mode MODE] [--open]")
         up(options)
         return 0
     except Usage as e:

@@ -110,7 +110,8 @@ def call(state, directory, *command):
     """With what the cluster's state says. Ports: any that are free."""
     env = {**os.environ, **{f"HOLDFAST_PORT_N{i}": "0" for i in (1, 2, 3)},
            "HOLDFAST_PREFIX": state["project"], "HOLDFAST_PROFILE": state["profile"],
-           "HOLDFAST_IMAGE": state["image"]}
+           "HOLDFAST_IMAGE": state["image"],
+           **({"HOLDFAST_OPEN": "yes"} if state.get("open") else {})}
     return run(*state["compose"], "--project-name", state["project"],
                "--project-directory", FILE.parent, "--file", FILE,
                "--file", directory / "compose.yml", *command, env=env)

@@ -21,8 +21,10 @@ import time
 from . import compose, engine, memory, nft, notes, places, rot
 from .backend import Backend
 from .control import Control
+from .door import Door
 from .engine import DATA, PROJECT, SERVICE, Place
 from .errors import FaultError, Gone, Impossible
+from .local import PORT
 from .processes import NodeProcesses, is_alive, read, run, send, stat_of, with_descendants
 from .state import NONE, State
 
@@ -91,7 +93,8 @@ class Containers(Backend):
         return compose.names(count)
 
     @classmethod
-    def make(cls, directory, count, profile, mode, settings, project=None, shared=()):
+    def make(cls, directory, count, profile, mode, settings, project=None, shared=(),
+             secured=True):
         cls.check_machine()
         names = cls.name_nodes(count)
         if settings or mode != "release":
@@ -113,7 +116,7 @@ class Containers(Backend):
         state.save({**NONE, "backend": cls.name, "made": True, "profile": profile,
                     "project": project, "labels": [f"{PROJECT}={project}"], "names": [],
                     "nodes": {n: Place(n, DATA, f"{DATA}/api.sock") for n in names},
-                    "image": image, "built": not given,
+                    "image": image, "built": not given, "open": not secured,
                     "compose": compose.program()})
         cluster = cls(state)
         try:
@@ -361,6 +364,11 @@ class Containers(Backend):
         if not is_alive(self.firsts.get(node, 0)):
             self.inspect_all()
         return pathlib.Path(f"/proc/{self.firsts.get(node, 0)}/root{self.place(node).socket}")
+
+    def door(self, node):
+        if not is_alive(self.firsts.get(node, 0)):
+            self.inspect_all()
+        return Door(f"/proc/{self.firsts.get(node, 0)}/ns/net", ("127.0.0.1", PORT))
 
     def wait_members(self, nodes):
         end = time.monotonic() + START_SECONDS

@@ -9,9 +9,10 @@ import shlex
 import signal
 import subprocess
 
-from . import folders, memory, places
+from . import folders, identities, memory, places
 from .backend import Backend
 from .control import Control
+from .door import Door
 from .errors import FaultError, Wrong
 from .processes import NodeProcesses, run, send, send_at_once
 from .state import NONE, State
@@ -27,7 +28,8 @@ class Local(Backend):
         self.dir = state.path.parent
 
     @classmethod
-    def make(cls, directory, count, profile, mode, settings, roles=None, shared=()):
+    def make(cls, directory, count, profile, mode, settings, roles=None, shared=(),
+             secured=True):
         del shared  # Services see all of the machine.
         cls.check_machine()
         names = cls.name_nodes(count)
@@ -43,9 +45,10 @@ class Local(Backend):
         cluster = cls(state)
         roles = {n: f"/{role}" for n, role in (roles or {}).items()}
         peers = [f"peers = {n}={cluster.addresses(n)[0]}{roles.get(n, '')}" for n in names]
+        secret = [f"secret = {identities.make_secret(directory / 'secret')}"] if secured else []
         try:
             for node in names:
-                cluster.write_node(node, settings, [], peers)
+                cluster.write_node(node, settings, [], [*peers, *secret])
             cluster.start()
         except BaseException:
             cluster.down(now=True)
@@ -79,6 +82,10 @@ class Local(Backend):
     def network_down(self):
         """Remove all of it that there is."""
 
+    def network(self, node):
+        """The file of its network namespace; None: it has the machine's network."""
+        return None
+
     def prefix(self, node):
         """Words before the command that starts a node."""
         return []
@@ -94,6 +101,9 @@ class Local(Backend):
 
     def socket(self, node):
         return self.dir / node / "api.sock"
+
+    def door(self, node):
+        return Door(self.network(node), (self.addresses(node)[1].partition(":")[0], PORT))
 
     def where(self, node):
         return str(self.dir / node)
@@ -125,6 +135,8 @@ class Local(Backend):
             self._network_again(s)
             self.write_node(node, settings or {}, [f"address = {self.addresses(node)[0]}"],
                             [f"join = {join}"])
+            if self.is_secured():
+                self.join(node)
         return node
 
     def write_node(self, node, settings, own, cluster):
@@ -185,6 +197,10 @@ class Local(Backend):
                 if n not in self.cut_off():
                     self.script("start", n)
 
+    def log_in(self):
+        """This user, for `holdfast --connect`, until down(). The nodes must be on its network."""
+        self.script("login")
+
     def down(self, now=False):
         with self.state.locked() as s:
             kinds = ("network", "disk", "clock", "memory", "frozen")
@@ -197,6 +213,8 @@ class Local(Backend):
                     self.processes(node).thaw()
                     self.processes(node).kill("all")
                 self.network_down()
+                if (self.dir / "login").exists():
+                    self.script("logout")
                 s["killed"] = []
 
     def possible(self, verb, nodes=None):
@@ -241,13 +259,17 @@ class Local(Backend):
     def _rewind(self, node):
         folders.copy(self.backup(node), self.dir / node)
 
-    def _replace(self, node):
+    def join(self, node, *options):
         """On the node's own network; scripts/cluster would ask from the machine's."""
-        others = [self.addresses(n)[0] for n in self.names if n != node]
+        others = [n for n in self.names if n != node]
+        whom = [identities.invite(self, others, "node", node)] if self.is_secured() else \
+            [self.addresses(n)[0] for n in others]
         folder = self.dir / node
-        program = places.program("holdfast", self.state.read()["mode"])
-        run(folder / "run", program, "node", "join", "--replace", "--no-start",
-            "--config", folder / "holdfast.conf", *others)
+        run(folder / "run", self.holdfast(), "node", "join", *options, "--no-start",
+            "--config", folder / "holdfast.conf", *whom)
+
+    def _replace(self, node):
+        self.join(node, "--replace")
         self.script("start", node)
 
     def _settings(self, node, section, values):

@@ -49,9 +49,12 @@ class Netns(Local):
     def namespace(self, node):
         return f"{self.state.read()['prefix']}-{node}"
 
+    def network(self, node):
+        return f"{RUN}/{self.namespace(node)}"
+
     def prefix(self, node):
         # Not `ip netns exec`: that hides the machine's cgroups behind another /sys.
-        return ["nsenter", f"--net={RUN}/{self.namespace(node)}"]
+        return ["nsenter", f"--net={self.network(node)}"]
 
     def command(self, node, *command):
         """Run a program on the node's network; its output."""

@@ -6,6 +6,7 @@ import random
 import socket
 import time
 
+from .door import Door, socket_in
 from .errors import Impossible, in_words
 from .tls import Tls  # noqa: F401  (for those who call Rpc)
 
@@ -29,15 +30,21 @@ class Broken(Exception):
 
 
 class Rpc:
-    """One connection. `where` is a socket path or (host, port). TCP is plain unless `tls` (a Tls)
-    says what to show and whom to trust; `key` is then the name of the key that the node showed."""
+    """One connection. `where` is a socket path, (host, port) or a Door. TCP is plain unless `tls`
+    (a Tls) says what to show and whom to trust; `key` then names the key that the node showed."""
 
     def __init__(self, where, timeout=60, tls=None):
         if msgpack is None:
             raise Impossible("nodes cannot be asked anything without Python's module msgpack; "
                              "install it: apt-get install python3-msgpack")
+        network = None
+        if isinstance(where, Door):
+            network, where, tls = where
         family = socket.AF_INET if isinstance(where, tuple) else socket.AF_UNIX
-        self.socket = socket.socket(family)
+        try:
+            self.socket = socket_in(network) if network else socket.socket(family)
+        except OSError as e:
+            raise Broken(in_words(e)) from e
         self.socket.settimeout(timeout)
         try:
             self.socket.connect(where if isinstance(where, tuple) else str(where))

@@ -8,7 +8,7 @@ import os
 import pathlib
 import socket
 import ssl
-from collections.abc import Callable, Collection
+from collections.abc import Callable, Container
 
 Path = str | os.PathLike[str]
 
@@ -51,7 +51,7 @@ class Tls:
     node may show, and is asked at each connection; None: any key will do."""
 
     def __init__(self, key: Path | None = None, certificate: Path | None = None,
-                 trusted: Callable[[], Collection[str]] | None = None) -> None:
+                 trusted: Callable[[], Container[str]] | None = None) -> None:
         self.trusted = trusted
         self.context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
         self.context.minimum_version = ssl.TLSVersion.TLSv1_3
@@ -61,7 +61,7 @@ class Tls:
             self.context.load_cert_chain(certificate or key, key)
 
     @classmethod
-    def of_key(cls, folder: Path, trusted: Callable[[], Collection[str]] | None = None) -> "Tls":
+    def of_key(cls, folder: Path, trusted: Callable[[], Container[str]] | None = None) -> "Tls":
         """With key.pem and cert.pem of `folder`: a login, or a node's DATA/identity."""
         return cls(pathlib.Path(folder) / "key.pem", pathlib.Path(folder) / "cert.pem", trusted)
 

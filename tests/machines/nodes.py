@@ -45,6 +45,11 @@ def ask(machine: Machine, *words: str) -> Any:
     return json.loads(done.stdout) if done.returncode == 0 else None
 
 
+def invite(member: Machine, machine: Machine) -> str:
+    """The token with which `machine` joins."""
+    return str(ask(member, "node", "invite", machine.name)["token"])
+
+
 def are_up(machine: Machine, count: int) -> bool:
     nodes = ask(machine, "node", "list")
     return nodes is not None and [node["state"] for node in nodes] == ["Up"] * count

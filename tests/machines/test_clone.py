@@ -5,7 +5,7 @@ import shutil
 import pytest
 
 from machines import Machine, at_once, site, wait_for, why_not
-from nodes import CONFIG, are_up
+from nodes import CONFIG, are_up, invite
 
 pytestmark = pytest.mark.skipif(why_not() != "", reason=why_not())
 
@@ -27,6 +27,6 @@ def test_nodes_begin_and_are_back_after_a_reboot(cloned: pathlib.Path) -> None:
 
         # Its own name leads n1 to itself, and n2 to n1 nevertheless.
         n1.run("holdfast", "cluster", "create", "--address", "node1.example")
-        n2.run("holdfast", "node", "join", "node1.example:7400", "--wait")
+        n2.run("holdfast", "node", "join", invite(n1, n2), "--wait")
         at_once(machines, Machine.reboot)
         wait_for(lambda: are_up(n2, 2), "both are started by themselves")

@@ -7,7 +7,7 @@ from collections.abc import Callable, Iterator
 import pytest
 
 from machines import NETWORK, Machine, at_once, site, wait_for, why_not
-from nodes import TOP, are_up, ask, commands, daemon_of, install, owner_of
+from nodes import TOP, are_up, ask, commands, daemon_of, install, invite, owner_of
 
 pytestmark = pytest.mark.skipif(why_not() != "", reason=why_not())
 
@@ -57,9 +57,10 @@ def holder(machines: list[Machine]) -> Machine | None:
 def test_who_has_no_cluster_yet_is_told_how_to_make_one(machines: list[Machine]) -> None:
     n1, *others = machines
     said = n1.try_run("holdfast", "cluster", "status").stderr
-    assert "holdfast cluster create" in said and "holdfast node join" in said
+    assert "holdfast cluster create" in said and "holdfast node invite" in said
     n1.run("holdfast", "cluster", "create")
-    at_once(others, lambda machine: machine.run("holdfast", "node", "join", n1.address, "--wait"))
+    at_once(others, lambda machine: machine.run("holdfast", "node", "join", invite(n1, machine),
+                                                "--wait"))
     said = n1.try_run("holdfast", "--socket", "/nowhere", "cluster", "status").stderr
     assert "cluster create" not in said
 
@@ -179,5 +180,5 @@ def test_an_evicted_node_comes_back_at_once(machines: list[Machine]) -> None:
     wait_for(lambda: are_up(n1, 3), "all are back")
     old = daemon_of(n3)
     n1.run("holdfast", "node", "evict", "n3")
-    n3.run("holdfast", "--timeout", "100", "node", "join", "--replace", "--wait")
+    n3.run("holdfast", "--timeout", "100", "node", "join", invite(n1, n3), "--replace", "--wait")
     assert daemon_of(n3) not in (0, old) and are_up(n1, 3)

@@ -11,6 +11,7 @@ import contextlib
 import json
 import os
 import pathlib
+import secrets
 import sys
 from collections.abc import Iterator
 from typing import Any
@@ -22,6 +23,7 @@ from machines import Machine, at_once, site, wait_for, why_not  # noqa: E402,F40
 
 BUILD = TOP / "build" / os.environ.get("HOLDFAST_TEST_MODE", "release")
 DATA = "/var/lib/holdfast"
+SECRET_FILE, SECRET = "/etc/holdfast/secret", secrets.token_hex(32)  # Of the founders.
 # For tests that cut no node off: on a busy machine no node may lose its lease by chance.
 ROOMY_LEASE_MS = 10000
 
@@ -80,6 +82,7 @@ class Host:
         self.write("/etc/systemd/system/holdfastd.service",
                    unit.replace("@sbindir@", "/usr/local/sbin"))
         self.write("/etc/holdfast/holdfast.conf", config(self.machine, peers, lease_ms))
+        self.write(SECRET_FILE, SECRET, 0o400)
         self.sh("systemctl daemon-reload")
 
     def start(self) -> None:
@@ -112,6 +115,7 @@ class Host:
 def config(own: Machine, peers: list[Machine], lease_ms: int | None) -> str:
     text = f"[node]\nname = {own.name}\ndata = {DATA}\n"
     text += "[cluster]\nname = types\n"
+    text += f"secret = {SECRET_FILE}\n"
     text += "".join(f"peers = {peer.name}={peer.address}:7400\n" for peer in peers)
     return text + (f"[timing]\nlease_ms = {lease_ms}\n" if lease_ms else "")
 

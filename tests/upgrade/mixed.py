@@ -19,7 +19,7 @@ class Mixed(Cluster):
     """Begins with the programs of `first` on every node."""
 
     def __init__(self, count=3, first=OLD, **options):
-        super().__init__(count, **options)
+        super().__init__(count, secured=False, **options)
         self.programs = dict.fromkeys(self.names, first)
         self.first = first
 
@@ -31,6 +31,8 @@ class Mixed(Cluster):
 
     def script(self, *args, check=True):
         """`up` and all else that is not of one node: by the first programs."""
+        if self.first == OLD:  # Its clusters are open, and its script has no word for that.
+            args = [word for word in args if word != "--open"]
         return self.of(self.first, *args, check=check)
 
     def restart(self, name, top):
