@@ -11,6 +11,7 @@ from faults.rpc import Broken, Refused, Rpc
 
 from .history import now_ns
 from .overlap import Freeze
+from .plan import has
 
 REFUSAL_SECONDS = 4
 BACKUP_SECONDS = 1  # So old is one at least that is put back.
@@ -39,6 +40,7 @@ class Nemesis:
         self.saved = 0.0  # When the last backup was made.
         self.replaced = set()  # They come back empty, once the others are well.
         self.wrong = []
+        self.revocations = None  # revocation.py; who plans "revoke" sets it.
         self.tell = lambda event: None  # Called with each event.
 
     def note(self, what, **more):
@@ -127,6 +129,14 @@ class Nemesis:
         self.cluster.save(nodes)  # Where it cannot be, it raises.
         self.do_kill(nodes)
         self.replaced |= set(nodes)
+
+    def do_rekey(self, nodes):
+        self.cluster.rekey(nodes)
+
+    def do_revoke(self, nodes, how):
+        """Of a user, so whom the plan names does not matter."""
+        del nodes
+        self.revocations.begin(how)
 
     def do_rewind(self, nodes):
         """The others must refuse a node that has forgotten; it is replaced when all is healed. Of a
@@ -257,11 +267,13 @@ class Nemesis:
         if anew:
             self.cluster.replace(sorted(anew))
             self.wait_voters()
+        if self.revocations:
+            self.revocations.end()
         self.note("healed")
 
     def back_up(self, nodes):
         """For those that are rewound later."""
-        if any(f.kind == "rewind" for e in self.plan for f in e.faults):
+        if has(self.plan, "rewind"):
             with contextlib.suppress(Impossible):
                 self.cluster.save(nodes)
                 self.saved = time.monotonic()

@@ -15,6 +15,7 @@ from collections.abc import Callable, Iterator
 from typing import Any, NamedTuple, Optional
 
 from faults import FaultError, Impossible, claim
+from faults.identities import User
 from faults.rpc import Broken, Refused, ask
 
 from . import verdict
@@ -22,8 +23,9 @@ from .chronicle import Chronicle
 from .history import History
 from .load import Caller, Gone, Objects, Worker
 from .nemesis import Nemesis
-from .plan import Episode, gentle
+from .plan import Episode, gentle, has
 from .progress import Progress
+from .revocation import Revocations
 from .setup import Maker
 from .watch import PROBE_SECONDS, Watch
 
@@ -88,12 +90,21 @@ class Result(NamedTuple):
         return not any(check.wrong for check in self.checks)
 
 
+def may_have_users(cluster: Any) -> bool:
+    """Nobody is let into a cluster that others have made: its clients use the Unix sockets."""
+    return bool(cluster.state.read().get("made", True) and cluster.is_secured())
+
+
 def kinds_for(cluster: Any, asked: Optional[list[str]]) -> list[str]:
     """The usual kinds that this cluster can have; those that were asked for, or Impossible."""
     found = []
     for kind in asked or USUAL:
         try:
             cluster.possible(VERBS.get(kind, ""))
+            if kind == "rekey":
+                cluster.check_secured("a change of keys")
+            if kind == "revoke" and not may_have_users(cluster):
+                raise Impossible("revoke needs a secured cluster that `up` has made")
             found.append(kind)
         except Impossible:
             if asked:
@@ -191,7 +202,7 @@ def refuse_idle(group: str, state: str) -> None:
 
 
 def sweep(cluster: Any) -> None:
-    """Remove the groups of these clients, also those that an earlier run has left."""
+    """Remove the groups and users of these clients, also those that an earlier run has left."""
     caller = Caller(cluster.names, cluster.socket, random.Random(0))
     with contextlib.closing(caller), told_as_fault(cluster):
         for group in groups_of(cluster):
@@ -203,6 +214,10 @@ def sweep(cluster: Any) -> None:
             for resource in caller.call("resource.list", 30, False, group=group["name"])[0]:
                 caller.call("resource.delete", 30, True, name=resource["name"])
             caller.call("group.delete", 30, True, name=group["name"])
+        if may_have_users(cluster):
+            for entry in caller.call("access.list", 30, False)[0]["entries"]:
+                if entry["name"].startswith(OURS):
+                    caller.call("access.remove", 30, True, name=entry["name"])
 
 
 @contextlib.contextmanager
@@ -254,9 +269,11 @@ class Run:
         if not self.wish.clients:
             return
         objects = make_objects(self.cluster)
+        where = User(self.cluster, f"{OURS}clients", self.folder / "logins").door \
+            if may_have_users(self.cluster) else self.cluster.socket
         for i in range(self.wish.clients):
-            self.workers.append(Worker(i + 1, self.wish.seed, self.cluster.names,
-                                       self.cluster.socket, objects, history))
+            self.workers.append(Worker(i + 1, self.wish.seed, self.cluster.names, where, objects,
+                                       history))
             self.workers[-1].start()
 
     def unload(self) -> None:
@@ -291,6 +308,9 @@ class Run:
             try:
                 self.cluster.quarantine_off()
                 self.load(history)
+                if has(episodes, "revoke"):
+                    nemesis.revocations = Revocations(self.cluster, self.folder / "logins",
+                                                      f"{OURS}visitor")
                 nemesis.run(self.wait, float("inf"))
             except FaultError as e:
                 self.ended.append(str(e))
@@ -299,8 +319,10 @@ class Run:
                 self.say("interrupted: all is healed now, and judged")
             finally:
                 self.unload()
+                if nemesis.revocations:
+                    nemesis.revocations.close()
                 healed = self.heal(nemesis)
-                if self.workers and not healed:
+                if (self.workers or nemesis.revocations) and not healed:
                     try:
                         sweep(self.cluster)
                     except FaultError as e:
@@ -350,7 +372,16 @@ class Run:
             Check("the cluster is whole again", nemesis.wrong + whole + quarantine.wrong(),
                   quarantine.notes()),
             Check("all nodes have the same state",
-                  [] if whole else list(verdict.digests(self.cluster, 30)))]
+                  [] if whole else list(verdict.digests(self.cluster, 30))),
+            *self.judge_identities(nemesis, bool(whole))]
+
+    def judge_identities(self, nemesis: Nemesis, broken: bool) -> Iterator[Check]:
+        if nemesis.revocations:
+            yield Check("no change of a user was applied after the loss of its rights",
+                        nemesis.revocations.wrong(), [str(nemesis.revocations)])
+        if "rekey" in nemesis.done:
+            yield Check("each change of a key has ended",
+                        [] if broken else verdict.keys(self.cluster, 30))
 
 
 def played(nemesis: Nemesis) -> list[str]:

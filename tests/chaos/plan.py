@@ -43,7 +43,10 @@ KINDS = {
     "settings": (2, [{"lease": n} for n in (1, 2, 3)]),
     "rewind": (1, [{}]),
     "freeze_monitor": (2, [{}]),
+    "rekey": (3, [{}]),
+    "revoke": (4, [{"how": how} for how in ("read", "deny", "remove")]),
 }
+SECURED = ("rekey", "revoke")  # An open cluster cannot have these.
 # No more than one of these an episode: it needs a majority that is whole.
 CAREFUL = ("fail_disk", "corrupt", "replace", "rewind")
 
@@ -70,6 +73,10 @@ def episode(rng, names, kinds, table=KINDS):
         at += rng.expovariate(1 / 0.7)
     lasts = faults[-1].at + rng.choice((rng.uniform(0.1, 0.8), rng.uniform(0.8, 4)))
     return Episode(faults, round(lasts, 3), round(rng.choice((0, rng.uniform(0, 3))), 3))
+
+
+def has(episodes, kind):
+    return any(f.kind == kind for e in episodes for f in e.faults)
 
 
 def gentle_episode(rng, names, kinds):

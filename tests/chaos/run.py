@@ -3,12 +3,13 @@
   scripts/chaos [--seed S] [--minutes M] [--nodes N]
                 [--backend loopback|netns|containers|machines]
                 [--profile default|fast] [--mode release|debug] [--faults KIND,KIND...]
-                [--clients N] [--keep] [--plan]
+                [--clients N] [--keep] [--plan] [--open]
 
 The faults come from the seed, which is printed (without one: a new one each time). --plan
 prints them and does nothing. Exit status: 0 all is well, 1 not, and then the evidence is
 kept in a folder that is named; 2 usage, or something is not built. The backend "machines" has
 guests, addresses, mounts and containers instead of processes, and faults of its own.
+The cluster is secured and its clients speak TLS, unless --open.
 docs/internals/simulation.md, "Chaos", tells what is done and what must hold.
 """
 
@@ -26,6 +27,7 @@ import tempfile
 import time
 
 import faults
+from faults.identities import User
 
 from . import setup, verdict
 from .history import History
@@ -34,7 +36,8 @@ from .mixed import plan as mixed_plan
 from .mixed.run import Mixed
 from .mixed.services import why_not
 from .nemesis import Nemesis
-from .plan import KINDS, plan
+from .plan import KINDS, SECURED, has, plan
+from .revocation import Revocations
 from .standstill import Watch
 
 TOP = pathlib.Path(__file__).resolve().parents[2]
@@ -52,7 +55,8 @@ class Interrupted(Exception):
 
 
 def kinds(options):
-    return mixed_plan.KINDS if options.backend == "machines" else KINDS
+    table = mixed_plan.KINDS if options.backend == "machines" else KINDS
+    return {kind: row for kind, row in table.items() if not (options.open and kind in SECURED)}
 
 
 def names(options):
@@ -78,6 +82,7 @@ def parse(argv):
     p.add_argument("--clients", type=int, default=6)
     p.add_argument("--keep", action="store_true")
     p.add_argument("--plan", action="store_true")
+    p.add_argument("--open", action="store_true")
     options = p.parse_args(argv)
     if options.faults and not set(options.faults) <= set(kinds(options)):
         p.error(f"--faults takes some of: {','.join(kinds(options))}")
@@ -91,6 +96,8 @@ def parse(argv):
         p.error("the image of docker-compose.yml holds the release build: leave --mode away")
     if options.backend == "machines" and (options.mode, options.profile) != ("release", "default"):
         p.error("machines run the release build with the default profile")
+    if options.backend == "machines" and options.open:
+        p.error("the cluster of machines is always secured")
     options.seed = options.seed or str(secrets.randbits(32))
     return options
 
@@ -131,9 +138,11 @@ class Chaos:
             time.sleep(min(left, 0.2))
 
     def load(self, cluster, history):
+        where = cluster.socket if self.options.open else \
+            User(cluster, "clients", self.dir / "logins").door
         for i in range(self.options.clients):
-            worker = Worker(i + 1, self.options.seed, cluster.names, cluster.socket,
-                            setup.objects(), history)
+            worker = Worker(i + 1, self.options.seed, cluster.names, where, setup.objects(),
+                            history)
             self.workers.append(worker)
             worker.start()
 
@@ -159,12 +168,15 @@ class Chaos:
                 Watch(built / "chaos-standstill", self.dir / "standstills")))
             cluster = stack.enter_context(
                 faults.make(o.backend, self.dir / "cluster", o.nodes, o.profile, o.mode,
-                            shared=[programs, self.journals], **more))
+                            shared=[programs, self.journals], secured=not o.open, **more))
             history = stack.enter_context(contextlib.closing(History(self.dir / "history.jsonl")))
             setup.make(cluster, random.Random(o.seed), f"exec {service} {self.journals}", history)
-            episodes = plan(o.seed, cluster.names, o.minutes * 60, o.faults)
+            episodes = episodes_for(o)
             nemesis = stack.enter_context(contextlib.closing(
                 Nemesis(cluster, episodes, self.dir / "events.jsonl", setup.STEADY[-1])))
+            if has(episodes, "revoke"):
+                nemesis.revocations = stack.enter_context(contextlib.closing(
+                    Revocations(cluster, self.dir / "logins", "visitor")))
             began = time.monotonic()
             try:
                 self.load(cluster, history)
@@ -184,6 +196,12 @@ class Chaos:
         unrest = verdict.rest(cluster, REST_SECONDS * scale)
         self.figures["rest"] = time.monotonic() - began
         self.wrong += unrest + nemesis.wrong
+        if nemesis.revocations:
+            nemesis.revocations.close()
+            self.wrong += nemesis.revocations.wrong()
+            self.figures["rights"] = str(nemesis.revocations)
+        if "rekey" in nemesis.done:
+            self.wrong += verdict.keys(cluster, 30 * scale)
         self.wrong += verdict.digests(cluster, 30 * scale)
         if not unrest:
             self.wrong += verdict.running(cluster, self.journals, 10 * scale)
@@ -233,6 +251,8 @@ class Chaos:
             print(f"faults     {sum(f['faults'].values())} in {f['episodes']} episodes: {kinds}")
             for kind, why in f["skipped"]:
                 print(f"           not made: {kind}: {why[:150]}")
+            if "rights" in f:
+                print(f"rights     {f['rights']}")
             thaws = f["thaws"]
             print(f"services   {f['lives']} lives, longest gap {f['gap']}")
             print(f"overlap    {len(f['unexpected'])}; after {f['freezes']} freezes {len(thaws)}" +
@@ -283,7 +303,7 @@ def main(argv=None):
         print(lack, file=sys.stderr)
         return 2
     again = f"--seed {options.seed} --minutes {options.minutes:g} --nodes {options.nodes} " \
-            f"--backend {options.backend} --profile {options.profile}"
+            f"--backend {options.backend} --profile {options.profile}{' --open' * options.open}"
     print(f"chaos      {again}", flush=True)
     if options.plan:
         for e in episodes_for(options):

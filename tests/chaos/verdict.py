@@ -78,6 +78,21 @@ def digests(cluster, seconds):
             return
 
 
+def keys(cluster, seconds):
+    """Each change of a key has ended: each node has one."""
+    end = time.monotonic() + seconds
+    while True:
+        try:
+            wrong = [f"node {n['name']} has {len(n['keys'])} keys"
+                     for n in ask(cluster, cluster.names[0], "identity.get")["nodes"]
+                     if len(n["keys"]) != 1]
+        except (Broken, Refused) as e:
+            wrong = [f"{cluster.names[0]} does not tell the keys: {e}"]
+        if not wrong or time.monotonic() > end:
+            return wrong
+        time.sleep(0.1)
+
+
 def running(cluster, journals, seconds):
     """Exactly what the state says runs, where it says."""
     end = time.monotonic() + seconds

@@ -6,7 +6,7 @@ import subprocess
 import threading
 from collections.abc import Callable
 
-from .services import Site
+from .services import LOGINS, Site
 
 USAGE = 2  # An exit status of holdfast.
 OFFLINE = {"vm": ("save", "save", "turn-off", "shut-down"), "podman": ("stop", "kill")}
@@ -14,7 +14,7 @@ MOVE = {**OFFLINE, "vm": (*OFFLINE["vm"], "live-migrate", "live-migrate")}
 
 
 class Caller(threading.Thread):
-    """Calls through random nodes until close(), and has `note` keep each call."""
+    """Calls over TLS through random nodes until close(), and has `note` keep each call."""
 
     def __init__(self, site: Site, seed: str, note: Callable[..., None]):
         super().__init__(daemon=True)
@@ -34,7 +34,8 @@ class Caller(threading.Thread):
         if host.name in self.site.off:  # One that boots still has the root of this machine.
             return
         with contextlib.suppress(subprocess.TimeoutExpired):
-            done = host.machine.try_run("holdfast", "--timeout", "2", "group", *words)
+            done = host.machine.try_run("env", f"HOLDFAST_LOGINS={LOGINS}", "holdfast", "--connect",
+                                        host.address, "--timeout", "2", "group", *words)
             self.calls += 1
             self.accepted += done.returncode == 0
             if done.returncode == USAGE:

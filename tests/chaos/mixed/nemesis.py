@@ -18,11 +18,13 @@ import signal
 from collections.abc import Callable
 from typing import Any
 
+from faults import FaultError, identities
 from faults.rpc import Broken, Refused
 from hosts import Host, at_once
 
 from .. import verdict
 from ..plan import ROLES, Fault
+from ..revocation import Revocations
 from .doubles import Excuse
 from .services import Site
 
@@ -60,8 +62,9 @@ def signal_all(host: Host, pattern: str, *numbers: int) -> list[int]:
 
 
 class Nemesis:
-    def __init__(self, site: Site, seed: str, now: Callable[[], float], note: Callable[..., None]):
-        self.site, self.now, self.note = site, now, note
+    def __init__(self, site: Site, seed: str, now: Callable[[], float], note: Callable[..., None],
+                 revocations: Revocations):
+        self.site, self.now, self.note, self.revocations = site, now, note, revocations
         self.rng = random.Random(f"nemesis {seed}")
         self.done: collections.Counter[str] = collections.Counter()
         self.excuses: list[Excuse] = []
@@ -158,6 +161,15 @@ class Nemesis:
     def hang_engine(self, host: Host) -> None:
         signal_all(host, ENGINE, signal.SIGSTOP)
 
+    def rekey(self, host: Host) -> None:
+        with contextlib.suppress(FaultError):  # Other faults may be in the way.
+            identities.rekey(self.site, host.name)
+
+    def revoke(self, host: Host, how: str) -> None:
+        del host
+        with contextlib.suppress(FaultError):  # One at a time.
+            self.revocations.begin(how)
+
     # ----------------------------------------------------------------- healing
 
     def excuse(self, name: str, made: dict[str, float]) -> None:
@@ -198,4 +210,5 @@ class Nemesis:
         if self.open:
             at_once([self.site.host(name).machine for name in self.open], self.heal_one)
         self.open.clear()
+        self.revocations.end()
         self.note("healed")

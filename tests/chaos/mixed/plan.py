@@ -21,6 +21,8 @@ KINDS: dict[str, tuple[int, list[dict[str, Any]]]] = {
     "hang_libvirt": (4, [{}]),
     "kill_libvirt": (2, [{}]),
     "hang_engine": (2, [{}]),
+    "rekey": (2, [{}]),
+    "revoke": (2, [{"how": how} for how in ("read", "deny", "remove")]),
 }
 # A double needs a lease to end and a guest to start, all within one episode.
 STRETCH = 2

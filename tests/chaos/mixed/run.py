@@ -18,6 +18,7 @@ from hosts import DATA
 
 from .. import verdict
 from ..plan import Episode
+from ..revocation import Revocations
 from . import doubles
 from .caller import Caller
 from .nemesis import Nemesis
@@ -65,11 +66,13 @@ class Mixed:
         self.wrong += verdict.logs(self.dir / "cluster")
 
     def play(self, place: Site, observer: Observer) -> None:
-        nemesis = Nemesis(place, self.options.seed, self.now, self.note)
         observer.start()
         place.bring_online()
+        revocations = Revocations(place, self.dir / "logins", "visitor")
+        nemesis = Nemesis(place, self.options.seed, self.now, self.note, revocations)
         began, played = self.now(), 0
-        with contextlib.closing(Caller(place, self.options.seed, self.note)) as caller:
+        with contextlib.closing(revocations), \
+                contextlib.closing(Caller(place, self.options.seed, self.note)) as caller:
             caller.start()
             for episode in self.episodes:
                 start = self.now()
@@ -84,7 +87,8 @@ class Mixed:
                 nemesis.heal()
                 self.recover(place, observer, episode.peace)
                 played += 1
-        self.wrong += sorted(caller.wrong)
+        self.wrong += sorted(caller.wrong) + revocations.wrong()
+        self.figures["rights"] = str(revocations)
         self.figures.update(seconds=self.now() - began, episodes=played, faults=nemesis.done,
                             calls=caller.calls, accepted=caller.accepted, left_out=place.left_out)
         self.judge(place, observer, nemesis.excuses)
@@ -150,7 +154,7 @@ class Mixed:
         began = self.now()
         unrest = self.rest(place)
         self.figures["rest"] = self.now() - began
-        self.wrong += unrest + list(verdict.digests(place, 30))
+        self.wrong += unrest + list(verdict.digests(place, 30)) + verdict.keys(place, 30)
         if not unrest:
             self.wrong += self.running(place, observer)
         if not observer.is_alive():
@@ -182,6 +186,7 @@ class Mixed:
                   f"{f['accepted']} accepted")
             print(f"faults     {sum(f['faults'].values())} in {f['episodes']} episodes: "
                   f"{counts(f['faults'])}")
+            print(f"rights     {f['rights']}")
             for what, why in f["left_out"].items():
                 print(f"left out   {what}: {why}")
             print(f"services   lives: {counts(f['lives'])}; guests resumed {f['resumed']} times")

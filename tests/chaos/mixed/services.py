@@ -1,6 +1,7 @@
 """The machines of a mixed run, and the groups that they run."""
 
 import contextlib
+import pathlib
 import shutil
 from collections.abc import Iterator
 from typing import Optional
@@ -8,6 +9,8 @@ from typing import Optional
 import engines
 import hosts
 from disks import Disk, shared_disk, why_no_disks
+from faults.door import Door
+from faults.identities import token_in
 from guests import LIBVIRT, Guest, give_libvirt, why_no_guests
 from hosts import Host
 
@@ -16,6 +19,7 @@ from .observer import Things
 
 ADDRESS, ADDRESS_6 = "10.99.0.80", "fd99::80"
 SEEN = "/var/tmp/seen"  # On each machine: the files that the observer follows.
+LOGINS = "/shared/logins"
 WRITER = "while :; do echo $HOLDFAST_TOKEN >>/mnt/data/rows; sync /mnt/data/rows; sleep 0.2; done"
 BEATS = "trap exit TERM; while :; do echo; sleep 0.05; done >>/seen/box"
 
@@ -46,6 +50,19 @@ class Site:
 
     def socket(self, name: str) -> str:
         return str(self.host(name).path("/run/holdfast/api.sock"))
+
+    def door(self, name: str) -> Door:
+        host = self.host(name)
+        return Door(f"/proc/{host.machine.pid}/ns/net", (host.address, 7400))
+
+    def holdfast(self) -> pathlib.Path:
+        return hosts.BUILD / "holdfast"
+
+    def log_in(self) -> None:
+        """Gives all machines a login, in LOGINS."""
+        n1 = self.hosts[0]
+        token = token_in(n1.holdfast("user", "invite", "operator", "--full"))
+        n1.machine.run("env", f"HOLDFAST_LOGINS={LOGINS}", "holdfast", "login", token)
 
     def equip(self, host: Host) -> None:
         """What a machine needs after each boot."""
@@ -116,5 +133,6 @@ def site(count: int) -> Iterator[Site]:
         made = Site(nodes, None if why_no_disks() else stack.enter_context(shared_disk(machines)))
         for host in nodes:
             made.equip(host)
+        made.log_in()
         made.make_groups()
         yield made
