@@ -362,13 +362,14 @@ void hear_reached(const struct request *r)
     marks_on_reached(r->api->config.marks, r->caller->node_id, r->params);
 }
 
-/* A node renews only its own lease. */
 void hear_renewal(const struct request *r)
 {
     uint32_t node;
 
     if (value_get_u32(r->params, "node", &node) && node == r->caller->node_id)
         pulse_on_renewal(r->api->config.pulse, r->params);
+    else
+        api_refuse(r, ERROR_ACCESS_DENIED, "a node renews only its own lease");
 }
 
 void hear_renewed(const struct request *r)

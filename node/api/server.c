@@ -108,8 +108,13 @@ void serve_raft(const struct request *r)
 {
     struct rpc_conn *conn = rpc_request_conn(r->rpc);
     struct connection *c = connection_of(r);
-    const char *refusal = consensus_accept(r->api->consensus, conn, r->rpc, r->params);
 
+    /* A call that waits is judged again later, by the caller of this connection. */
+    if (rpc_conn_unanswered(conn) > 1) {
+        api_refuse(r, ERROR_ACCESS_DENIED, "raft.connect must be the only call on its connection");
+        return;
+    }
+    const char *refusal = consensus_accept(r->api->consensus, conn, r->rpc, r->params);
     if (refusal != NULL)
         api_journal(r, JOURNAL_REFUSAL, refusal);
     connection_end(c);
