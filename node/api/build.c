@@ -306,7 +306,8 @@ uint32_t build_evict(struct building *b)
     uint32_t code = take_flags(b, &b->cmd.evict.flags);
 
     build_named(b);
-    build_warn_of_secrets(b);
+    if (!b->rehearses) /* A rehearsal shows no warnings. */
+        build_warn_of_secrets(b);
     return code;
 }
 

@@ -214,5 +214,5 @@ const struct method *method_find(const char *name, bool tells)
 
 bool method_is_internal(const struct method *m)
 {
-    return m->right >= RIGHT_STRANGER;
+    return m->right >= RIGHT_STRANGER || strncmp(m->name, "peer.", 5) == 0;
 }
