@@ -4,8 +4,11 @@
 #   docker compose up --build --detach         the same for the first (or docker-compose 1.29)
 #
 # Names of services, containers and networks are relied upon by scripts/faults
-# and scripts/docker-test. Nodes have no identities yet: whoever reaches a
-# published port may change everything, so they are published on loopback only.
+# and scripts/docker-test.
+#
+# A new cluster is secured. Its founders' secret is made in the volume `secret`, or is the file
+# HOLDFAST_SECRET_FILE. To log in: docker compose exec n1 holdfast user invite me --full
+# With HOLDFAST_OPEN=yes, whoever reaches a published port may change everything.
 
 x-node: &node
   image: ${HOLDFAST_IMAGE:-holdfast:latest}
@@ -33,6 +36,9 @@ x-node: &node
   cap_add: [CHOWN, IPC_LOCK, KILL, SETGID, SETUID, SYS_NICE]
   security_opt: ["no-new-privileges:true"]
 
+# A volume or a file of this machine; scripts/docker-entrypoint takes either.
+x-secret: &secret "${HOLDFAST_SECRET_FILE:-secret}:/run/secrets/holdfast"
+
 # Those without a value are passed on where they are set.
 x-environment: &environment
   HOLDFAST_CLUSTER: ${HOLDFAST_CLUSTER:-holdfast}
@@ -40,6 +46,7 @@ x-environment: &environment
   HOLDFAST_HEALTH_INTERVAL: ${HOLDFAST_HEALTH_INTERVAL:-30s}
   HOLDFAST_LEVEL:
   HOLDFAST_LISTEN:
+  HOLDFAST_OPEN:
   HOLDFAST_USER:
   HOLDFAST_LEASE_MS:
   HOLDFAST_PULSE_MS:
@@ -61,7 +68,7 @@ services:
       HOLDFAST_NODE: n1
       HOLDFAST_CLIENT_ADDRESS: ${HOLDFAST_PUBLISH:-127.0.0.1}:${HOLDFAST_PORT_N1:-7401}
     ports: ["${HOLDFAST_PUBLISH:-127.0.0.1}:${HOLDFAST_PORT_N1:-7401}:7400"]
-    volumes: ["n1:/var/lib/holdfast"]
+    volumes: ["n1:/var/lib/holdfast", *secret]
   n2:
     <<: *node
     container_name: ${HOLDFAST_PREFIX:-holdfast}-n2
@@ -71,7 +78,7 @@ services:
       HOLDFAST_NODE: n2
       HOLDFAST_CLIENT_ADDRESS: ${HOLDFAST_PUBLISH:-127.0.0.1}:${HOLDFAST_PORT_N2:-7402}
     ports: ["${HOLDFAST_PUBLISH:-127.0.0.1}:${HOLDFAST_PORT_N2:-7402}:7400"]
-    volumes: ["n2:/var/lib/holdfast"]
+    volumes: ["n2:/var/lib/holdfast", *secret]
   n3:
     <<: *node
     container_name: ${HOLDFAST_PREFIX:-holdfast}-n3
@@ -81,13 +88,13 @@ services:
       HOLDFAST_NODE: n3
       HOLDFAST_CLIENT_ADDRESS: ${HOLDFAST_PUBLISH:-127.0.0.1}:${HOLDFAST_PORT_N3:-7403}
     ports: ["${HOLDFAST_PUBLISH:-127.0.0.1}:${HOLDFAST_PORT_N3:-7403}:7400"]
-    volumes: ["n3:/var/lib/holdfast"]
+    volumes: ["n3:/var/lib/holdfast", *secret]
   witness:
     <<: *node
     container_name: ${HOLDFAST_PREFIX:-holdfast}-witness
     hostname: witness
     environment: {<<: *environment, HOLDFAST_NODE: witness}
-    volumes: ["witness:/var/lib/holdfast"]
+    volumes: ["witness:/var/lib/holdfast", *secret]
 
 networks:
   cluster:
@@ -98,3 +105,4 @@ volumes:
   n2: {name: "${HOLDFAST_PREFIX:-holdfast}-n2"}
   n3: {name: "${HOLDFAST_PREFIX:-holdfast}-n3"}
   witness: {name: "${HOLDFAST_PREFIX:-holdfast}-witness"}
+  secret: {name: "${HOLDFAST_PREFIX:-holdfast}-secret"}

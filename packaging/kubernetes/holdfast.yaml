@@ -1,5 +1,6 @@
 # Three nodes in Kubernetes, as an example: docs/containers.md.
 #
+#   kubectl create secret generic holdfast --from-literal=secret=$(openssl rand -hex 32)
 #   kubectl apply -f packaging/kubernetes/holdfast.yaml
 #   kubectl exec holdfast-0 -- holdfast cluster status
 #
@@ -54,6 +55,7 @@ spec:
                 holdfast-0=holdfast-0.holdfast:7400
                 holdfast-1=holdfast-1.holdfast:7400
                 holdfast-2=holdfast-2.holdfast:7400
+            - {name: HOLDFAST_SECRET_FILE, value: /run/founders/secret}
           ports: [{name: api, containerPort: 7400}]
           # There is no liveness probe: a restart cures neither a lost network nor a lost
           # majority, and would end services that are in good hands.
@@ -70,7 +72,9 @@ spec:
             - {name: data, mountPath: /var/lib/holdfast}
             - {name: run, mountPath: /run/holdfast}
             - {name: tmp, mountPath: /tmp}
+            - {name: founders, mountPath: /run/founders, readOnly: true}
       volumes:
+        - {name: founders, secret: {secretName: holdfast, defaultMode: 0440}}
         - {name: run, emptyDir: {medium: Memory}}
         - {name: tmp, emptyDir: {}}
   volumeClaimTemplates:
@@ -87,7 +91,7 @@ spec:
   maxUnavailable: 1
   selector: {matchLabels: {app.kubernetes.io/name: holdfast}}
 ---
-# Nodes have no identities yet: whoever reaches their port may change everything.
+# The port takes only nodes and users who have logged in; other pods need not even reach it.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata: {name: holdfast}

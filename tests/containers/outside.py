@@ -2,10 +2,11 @@
 description of group `web` over and over, until SIGTERM. Prints how often, and how long at most it
 took until the next answer.
 
-outside.py HOST:PORT,PORT...
+outside.py HOST:PORT,PORT... LOGIN
 """
 
 import itertools
+import pathlib
 import secrets
 import signal
 import socket
@@ -13,6 +14,10 @@ import struct
 import sys
 import time
 from typing import Any, BinaryIO
+
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "faults"))
+
+from tls import Tls  # noqa: E402  (needs the path above)
 
 # Answers that say nothing of the call: it is repeated, at another node.
 PASSING = (21, 70, 1236, 1460, 1722, 1726, 5072, 5073, 5925)
@@ -60,7 +65,8 @@ def unpack(stream: BinaryIO) -> Any:
 class Client:
     """Of any of several nodes. A change has one number, however often it is sent."""
 
-    def __init__(self, text: str) -> None:
+    def __init__(self, text: str, login: str) -> None:
+        self.tls = Tls.of_login(login)
         host, _, ports = text.partition(":")
         self.places = itertools.cycle([(host, int(port)) for port in ports.split(",")])
         self.id = secrets.randbits(63) | 1
@@ -69,7 +75,7 @@ class Client:
 
     def attempt(self, method: str, params: dict[str, Any]) -> Any:
         if self.stream is None:
-            connection = socket.create_connection(next(self.places), timeout=5)
+            connection, _ = self.tls.wrap(socket.create_connection(next(self.places), timeout=5))
             self.stream = connection.makefile("rwb")
             connection.close()  # The stream keeps it.
         self.stream.write(pack([0, 1, method, params]))
@@ -92,7 +98,7 @@ class Client:
 
 
 def main() -> None:
-    client = Client(sys.argv[1])
+    client = Client(sys.argv[1], sys.argv[2])
     ended: list[int] = []
     signal.signal(signal.SIGTERM, lambda number, _: ended.append(number))
     last, longest, calls = time.monotonic(), 0.0, 0
