@@ -271,6 +271,7 @@ int run_logout(struct cli *cli);
 int run_node_pause(struct cli *cli);
 int run_node_resume(struct cli *cli);
 int run_node_evict(struct cli *cli);
+int run_node_rekey(struct cli *cli);
 int run_group_list(struct cli *cli);
 int run_group_show(struct cli *cli);
 int run_group_get(struct cli *cli);

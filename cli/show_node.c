@@ -123,6 +123,18 @@ static void add_types(struct table *t, struct arena *a, const struct value *node
     pairs_add(t, "types", text);
 }
 
+static void add_keys(struct table *t, const struct value *node)
+{
+    const struct value *keys = value_get_array(node, "keys");
+    bool tls;
+
+    for (uint32_t i = 0; keys != NULL && i < keys->len; i++)
+        if (keys->items[i].type == VALUE_STR)
+            pairs_add(t, i == 0 ? "key" : "old key", keys->items[i].str);
+    if (value_get_bool(node, "tls", &tls))
+        pairs_add(t, "connection", tls ? "TLS" : "plain");
+}
+
 int run_node_show(struct cli *cli)
 {
     struct arena *a = &cli->arena;
@@ -156,6 +168,7 @@ int run_node_show(struct cli *cli)
         pairs_add(&t, "lease", text_lease(a, node));
     if (strcmp(text_field(a, node, "version"), "-") != 0)
         pairs_add(&t, "version", text_field(a, node, "version"));
+    add_keys(&t, node);
     if (value_get_bool(node, "old_monitor", &old_monitor) && old_monitor)
         pairs_add(&t, "monitor", "from before an upgrade: drain the node, and restart holdfastd");
     if (value_get(node, "level_max") != NULL)

@@ -8,6 +8,13 @@
 #include "node/daemon_supervisor.h"
 #include "resources/monitor_log.h"
 
+static void on_files_read(uint32_t code, const char *why, void *data)
+{
+    (void)data;
+    if (code != 0)
+        log_error("keys", "the certificate of [tls] stays as it was: %s", why);
+}
+
 static void on_hangup(uv_signal_t *handle, int signum)
 {
     const struct daemon *d = handle->data;
@@ -22,6 +29,8 @@ static void on_hangup(uv_signal_t *handle, int signum)
     supervisor_reopen_log();
     if (d->monitor != NULL)
         monitor_reopen_log(d->monitor);
+    if (d->config->tls.key != NULL && d->stop == NULL)
+        (void)keyring_rekey(d->keyring, on_files_read, NULL);
 }
 
 void hangup_open(struct daemon *d)

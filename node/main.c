@@ -33,7 +33,8 @@ static const char usage[] =
     "  --version       the version\n"
     "\n"
     "SIGTERM stops it in good order: its groups move to other nodes first.\n"
-    "SIGHUP opens the logs anew, after they were renamed.\n";
+    "SIGHUP opens the logs anew, after they were renamed, and reads the\n"
+    "files of [tls] again.\n";
 
 enum { LARGE_BYTES = 1 << 20, HEAP_STEP_BYTES = 8 << 20 };
 

@@ -113,6 +113,21 @@ const char *peers_refusal(const struct peers *ps, uint32_t id)
     return NULL;
 }
 
+bool peers_speak_tls(const struct peers *ps, uint32_t id, bool *ret_tls)
+{
+    unsigned links = 0, plain = 0;
+
+    for (const struct peer *p = ps->list; p != NULL; p = p->next) {
+        if (p->current == NULL || (id != p->id && id != ps->config.id))
+            continue;
+        links++;
+        plain += rpc_conn_tls(p->current->conn) == NULL;
+    }
+    if (links > 0)
+        *ret_tls = plain == 0;
+    return links > 0;
+}
+
 void peers_probe(struct peers *ps, uint32_t id)
 {
     if (peers_get(ps, id) != NULL)

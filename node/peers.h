@@ -99,6 +99,9 @@ const char *peers_version(const struct peers *p, uint32_t id);
 /* Get why node `id` refused this node when it was last dialled, in its own words; NULL: it did not,
  * or it did not answer. Borrowed until control returns to the loop. */
 const char *peers_refusal(const struct peers *p, uint32_t id);
+/* Get whether the connection to node `id` is TLS; for this node's own id, whether all are. Returns
+ * false if there is no connection. */
+bool peers_speak_tls(const struct peers *p, uint32_t id, bool *ret_tls);
 /* Ask node `id` again whether this node is a member; expelled() is called if it is not. */
 void peers_probe(struct peers *p, uint32_t id);
 /* The keyring has changed: close the connections that it refuses, and replace the outdated ones. */

@@ -21,6 +21,7 @@ void serve_logs(const struct request *r);   /* resource_logs.c */
 void serve_type(const struct request *r);   /* typed_calls.c */
 void serve_resource_create(const struct request *r);
 void serve_resource_set(const struct request *r);
+void serve_rekey(const struct request *r); /* rekey.c */
 void serve_survey(const struct request *r); /* recover.c */
 void serve_recover(const struct request *r);
 void serve_identity(const struct request *r);    /* identity.c */
@@ -50,6 +51,7 @@ void serve_log_end(const struct request *r);
 void serve_agent(const struct request *r);    /* fence.c */
 void serve_peer_type(const struct request *r); /* type_search.c */
 void serve_watchdog(const struct request *r); /* watchdog.c */
+void serve_own_rekey(const struct request *r); /* rekey.c */
 void serve_output(const struct request *r);   /* resource_logs.c */
 void serve_seen(const struct request *r);     /* access.c */
 void serve_unlisted(const struct request *r); /* secure.c */

@@ -76,6 +76,7 @@ static const struct method methods[] = {
          NAMED("target"), FLAGS),
     CALL("node.resume", FULL, CHANGES, BUILD(NODE_RESUME, resume), NAME, FLAGS),
     CALL("node.evict", FULL, CHANGES, BUILD(NODE_EVICT, evict), NAME, FLAGS),
+    CALL("node.rekey", FULL, CHANGES, SERVE(rekey), NAME, TEXT("replaces")),
     CALL("node.set", FULL, CHANGES, BUILD(NODE_SET, node_set), NAME, PROPERTIES),
     CALL("node.down", FULL, CHANGES, BUILD_ONLY(NODE_DOWN, node_down), NAME),
 
@@ -184,6 +185,7 @@ static const struct method methods[] = {
     CALL("peer.agent", MEMBER, READS, SERVE(agent), NEEDS(TEXT, "agent")),
     CALL("peer.type", MEMBER, READS, SERVE(peer_type), NAME, BOOL("describe")),
     CALL("peer.watchdog", MEMBER, CHANGES, SERVE(watchdog), BOOL("begin"), BOOL("force")),
+    CALL("peer.rekey", MEMBER, CHANGES, SERVE(own_rekey), TEXT("replaces")),
     CALL("peer.output", MEMBER, READS, SERVE(output), NAME, INTEGER("lines"), INTEGER("after")),
     CALL("peer.seen", MEMBER, READS, SERVE(seen)),
     CALL("peer.unlisted", MEMBER, READS, SERVE(unlisted)),

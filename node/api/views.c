@@ -140,6 +140,22 @@ static void view_refused(const struct view *v, const struct node *n, struct sink
     sink_kv_str(s, "refused", v->marks != NULL ? marks_refusal(v->marks, n->id, down_ms) : NULL);
 }
 
+static void view_keys(const struct view *v, const struct node *n, struct sink *s)
+{
+    const struct node_keys *listed = cluster_node_keys(v->cluster, n->id);
+    uint32_t count = listed == NULL ? 0 : key_id_is_none(&listed->keys[1]) ? 1 : NODE_KEYS_MAX;
+    bool tls;
+
+    sink_kv_array(s, "keys", count);
+    for (uint32_t i = 0; i < count; i++)
+        sink_str(s, key_id_text(&listed->keys[i]).text);
+    sink_str(s, "tls");
+    if (v->peers != NULL && peers_speak_tls(v->peers, n->id, &tls))
+        sink_bool(s, tls);
+    else
+        sink_nil(s);
+}
+
 void view_node(const struct view *v, const struct node *n, struct sink *s)
 {
     uint64_t groups = 0, isolated = 0, in_turn = 0;
@@ -151,7 +167,7 @@ void view_node(const struct view *v, const struct node *n, struct sink *s)
         isolated += waits;
         in_turn += owned && g->rescue_at_ms != 0 && !waits;
     }
-    sink_map(s, 34 + POLICY_PAIRS);
+    sink_map(s, 36 + POLICY_PAIRS);
     sink_kv_uint(s, "id", n->id);
     sink_kv_str(s, "name", n->name);
     sink_kv_str(s, "address", n->address);
@@ -175,6 +191,7 @@ void view_node(const struct view *v, const struct node *n, struct sink *s)
     sink_kv_str(s, "aio_wanting",
                 v->aio_room != NULL && n->id == v->self ? aio_room_warning(v->aio_room) : NULL);
     sink_kv_str(s, "version", v->peers != NULL ? peers_version(v->peers, n->id) : NULL);
+    view_keys(v, n, s);
     sink_kv_uint(s, "level_min", n->level_min);
     sink_kv_uint(s, "level_max", n->level_max);
     sink_kv_uint(s, "since_ms", n->since_ms);
