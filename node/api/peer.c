@@ -256,9 +256,10 @@ void serve_hello(const struct request *r)
         rpc_reply_error(r->rpc, code, fault);
         return;
     }
+    bool repeats = r->caller->is_node; /* An evicted node asks twice a second. */
     hear_hello(r);
     fault = node_fault(a, r->caller);
-    if (fault != NULL)
+    if (fault != NULL && !repeats)
         log_warn("peers", "node %s, calling from %s, takes no part in the cluster: %s",
                  replica_label(a->config.replica, r->caller->node_id).text, r->caller->address,
                  fault);
