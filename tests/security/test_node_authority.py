@@ -1,0 +1,89 @@
+"""Nodes with the certificates of a company's authority."""
+
+import os
+import shutil
+import signal
+import ssl
+import subprocess
+
+import pytest
+
+from keyed import Keyed, Rpc, Tls, lives, long, nodes_on, wait_for_tls
+from faults.tls import key_name_in
+from harness import wait_for, wait_for_log
+
+pytestmark = pytest.mark.skipif(shutil.which("openssl") is None, reason="needs openssl")
+
+NEW_KEY = ["-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes"]
+
+
+def request(folder, *args):
+    subprocess.run(["openssl", "req", "-x509", "-days", "2", *args], cwd=folder, check=True,
+                   capture_output=True)
+
+
+def make_authority(folder, name):
+    request(folder, *NEW_KEY, "-keyout", f"{name}.key", "-out", f"{name}.pem", "-subj",
+            f"/CN={name}")
+
+
+def issue(folder, name, common_name=None, by="ca", new_key=True):
+    key = [*NEW_KEY, "-keyout"] if new_key else ["-key"]
+    request(folder, *key, f"{name}.key", "-out", f"{name}.pem", "-CA", f"{by}.pem", "-CAkey",
+            f"{by}.key", "-subj", f"/O=Example/CN={common_name or name}", "-addext",
+            "basicConstraints=CA:FALSE")
+
+
+def equip(c):
+    make_authority(c.dir, "ca")
+    for n in c.names:
+        issue(c.dir, n)
+        with (c.dir / n / "holdfast.conf").open("a") as conf:
+            conf.write(f"[tls]\nauthority = {c.dir}/ca.pem\ncertificate = {c.dir}/{n}.pem\n"
+                       f"key = {c.dir}/{n}.key\n")
+
+
+def is_listed(c, name):
+    keys = [n["keys"] for n in nodes_on(c, "n1") if n["name"] == name]
+    return keys == [[key_name_in(c.dir / f"{name}.pem")]]
+
+
+def test_founders_are_known_by_their_names_and_renew_their_certificates():
+    with Keyed() as c:
+        equip(c)
+        c.start()
+        wait_for_tls(c)
+        assert c.refuses_plain("n1") and all(is_listed(c, n) for n in c.names)
+        before = lives(c)
+
+        issue(c.dir, "spare", common_name="n2")
+        assert c.refuses("n1", "n2", Tls(c.dir / "spare.key", c.dir / "spare.pem")), "not listed"
+        make_authority(c.dir, "other")
+        shutil.copy(c.dir / "n2.key", c.dir / "spare.key")
+        issue(c.dir, "spare", common_name="n2", by="other", new_key=False)
+        assert c.refuses("n1", "n2", Tls(c.dir / "spare.key", c.dir / "spare.pem")), "not vouched"
+
+        issue(c.dir, "n1", new_key=False)
+        assert "read the files" in c.cli("n2", "node", "rekey", "n1").stdout
+        rpc = Rpc(("127.0.0.1", c.port("n1")), tls=Tls())
+        shown = rpc.socket.getpeercert(binary_form=True)
+        rpc.close()
+        assert shown == ssl.PEM_cert_to_DER_cert((c.dir / "n1.pem").read_text())
+
+        issue(c.dir, "n2")
+        os.kill(c.pid("n2"), signal.SIGHUP)
+        issue(c.dir, "n3")
+        c.wait_daemon("n3", not_pid=c.kill_daemon("n3"))
+        wait_for(lambda: is_listed(c, "n2") and is_listed(c, "n3"))
+        assert lives(c) == before
+
+
+@long
+def test_a_certificate_with_another_name_founds_nothing():
+    with Keyed() as c:
+        equip(c)
+        issue(c.dir, "n3", common_name="n33")
+        c.start("n1", "n2")
+        c.script("start", "n3", "--no-wait")
+        wait_for_log(c.dir / "n3/log", "is not listed for node 3")
+        assert "n3" not in lives(c)
