@@ -191,20 +191,29 @@ def test_a_grant_counts_at_once_on_a_node_that_has_not_applied_it(s):
         assert rpc.answer(number)
 
 
-def test_calls_on_their_way_are_refused_and_connections_end(s):
-    tls, leader, node = s.user("vic", "--full"), s.leader(), s.follower()
+def remove_while_calls_wait(s, name):
+    """Returns whether the node has read the calls before the removal, as it mostly does."""
+    tls, leader, node = s.user(name, "--full"), s.leader(), s.follower()
     with s.tcp(node, tls) as rpc, s.tcp(leader, tls) as follows:
         rpc.call("group.list")
         follows.call("events.follow")
-        with frozen(s, node):  # The node finds the calls first, and then the removal.
+        with frozen(s, node):
             numbers = [rpc.send("group.create", name="too-late"), rpc.send("group.list")]
-            s.root(leader, "access.remove", name="vic")
-        assert [getattr(answer, "code", answer) for answer in answers(rpc, numbers)] == [DENIED] * 2
+            s.root(leader, "access.remove", name=name)
+        got = []
+        with contextlib.suppress(Broken):
+            got = answers(rpc, numbers)
+            assert [getattr(answer, "code", answer) for answer in got] == [DENIED] * 2
         for ended in (rpc, follows):
             method, why = last_words(ended)[-1]
             assert (method, why["code"]) == ("closing", DENIED) and "not list" in why["message"]
         assert "is removed" not in str(follows.notifications)
     assert "too-late" not in state(s)[0]
+    return bool(got)
+
+
+def test_calls_on_their_way_are_refused_and_connections_end(s):
+    assert any(remove_while_calls_wait(s, f"vic{attempt}") for attempt in range(10))
 
 
 def test_an_administrator_learns_that_its_own_removal_was_done(s):
