@@ -1,4 +1,4 @@
-/* Who the caller on a connection is, what the journal says of it, and how it is sent away. */
+/* Identifies the caller on a connection, writes its tries to the journal, and dismisses it. */
 #include <unistd.h>
 
 #include "base/clock.h"

@@ -102,11 +102,12 @@ static uint32_t judge_stranger(const struct request *r, char fault[PARAMS_FAULT_
     if (!rights_are_secured(r->api))
         return who->kind == AUTHOR_UNIX ? judge_full(r, fault) : 0;
     if (key_id_is_none(&who->key))
-        return refuse(ERROR_ACCESS_DENIED,
-                      "this cluster is secured, and takes calls between nodes only over TLS, from "
-                      "a node's key: a founder needs the `[cluster] secret` of the others; to add a "
-                      "node, run `holdfast node invite`",
-                      fault);
+        return refuse(
+            ERROR_ACCESS_DENIED,
+            "this cluster is secured, and takes calls between nodes only over TLS, from "
+            "a node's key: a founder needs the `[cluster] secret` of the others; to add a "
+            "node, run `holdfast node invite`",
+            fault);
     if (cluster_user_with_key(state_of(r->api), &who->key) != NULL)
         return refuse(ERROR_ACCESS_DENIED,
                       "this is a user's key, and calls between nodes need a node's key: to add a "

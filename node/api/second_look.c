@@ -9,7 +9,7 @@ enum {
     PAUSE_MS = 100,
     BARRIER_MS = 800, /* Clients give the first answer of a node one second. */
     WAITING_BYTES_MAX = 2 << 20,
-    CALL_BYTES = 8 << 10, /* What a call takes without its parameters. */
+    CALL_BYTES = 8 << 10, /* Memory of a call without its parameters. */
 };
 
 /* Estimate the memory that a copy of `v` takes. Frames are at most 32 levels deep. */

@@ -11,7 +11,7 @@
 enum { SIGHTINGS_MAX = 1024 }; /* A further one replaces the one that was seen longest ago. */
 
 struct sighting {
-    struct author who; /* Its pointers are owned. `address` has no port. */
+    struct author who; /* The pointers are owned. `address` has no port. */
     uint64_t calls;
     uint64_t last_ms;
     uint64_t serial; /* Differs for each caller that has had this place. */

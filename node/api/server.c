@@ -15,10 +15,11 @@
 #include "node/api/handlers.h"
 #include "node/api/private.h"
 #include "node/config.h"
+#include "node/keyring.h"
 #include "node/peers.h"
 #include "node/replica.h"
 
-enum { SOCKET_MODE = 0666 }; /* Everybody may connect: each call is judged (dispatch.c). */
+enum { SOCKET_MODE = 0666 }; /* The socket is open to all: dispatch.c judges each call. */
 
 bool api_tell_refusal(const struct api *a, char *message, size_t size)
 {
@@ -153,12 +154,14 @@ static uint32_t listen_on(struct api *a, const struct address *address, struct r
     address_format(address, text, sizeof text);
     if (code != 0)
         *ret_why = xasprintf("cannot listen on %s: %s", text, error_text(code));
+    else if (keyring_is_secured(a->config.keyring))
+        log_info("api", "listening on %s, for callers with keys", text);
     else if (address_is_loopback(address))
-        log_info("api", "nodes have no identities yet: listening on loopback only, %s", text);
+        log_info("api", "the cluster is open: listening on loopback only, %s", text);
     else
         log_warn("api",
                  "listening on %s WITHOUT identities: whoever reaches this port can control the "
-                 "cluster; keep it on a network of its own",
+                 "cluster; keep it on a network of its own, or run `holdfast cluster secure`",
                  text);
     return code;
 }

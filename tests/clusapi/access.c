@@ -25,7 +25,7 @@ static void scene_close(struct scene *s)
     place_remove(&s->place);
 }
 
-/* What a handle of the cluster and one of a group get; 0: both are refused with 5. */
+/* Get the access of a new handle of the cluster, and of a group; 0: both are refused with 5. */
 static DWORD granted_for(DWORD desired)
 {
     DWORD to_cluster = 0, to_group = 0;

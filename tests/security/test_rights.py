@@ -24,7 +24,8 @@ def secured():
     with Secured() as s:
         s.begin()
         s.root("n1", "group.create", name="hidden-group")
-        s.reader, s.admin, s.removed = s.user("rita"), s.user("ada", "--full"), s.user("rob", "--full")
+        s.reader, s.admin = s.user("rita"), s.user("ada", "--full")
+        s.removed = s.user("rob", "--full")
         s.root("n1", "access.remove", name="rob")
         s.catch_up()
         yield s
@@ -99,7 +100,7 @@ def test_a_reader_reads_and_does_nothing_else(s):
         assert "`holdfast access grant rita --full`" in said["group.delete"]
         reads = [row for row in table() if row.right == "READ"]
         got = answers(rpc, [rpc.send(row.method, **params_for(row)) for row in reads])
-        assert not [answer for answer in got if isinstance(answer, Refused) and answer.code == DENIED]
+        assert DENIED not in [answer.code for answer in got if isinstance(answer, Refused)]
         assert rpc.call("whatif.run", steps=[{"method": "group.delete", "name": "hidden-group"}]
                         )["replies"][0]["code"] == 0
     s.wait_for_log("n1", "logged in: rita from 127.0.0.1:")
@@ -109,7 +110,7 @@ def test_full_access_gives_no_call_of_root_or_of_nodes(s):
     with s.tcp("n3", s.admin) as rpc:
         try_all(s, "n3", rpc, [row for row in table() if row.right not in ("NONE", "READ", "FULL")])
         assert "only root" in refusal(rpc, "cluster.secure", off=True).message
-        assert rpc.call("group.set", name="hidden-group", properties={"Description": "x"})["code"] == 0
+        assert rpc.call("group.create", name="by-ada")["code"] == 0
 
 
 @pytest.mark.parametrize("method", ["peer.hello", "raft.connect"])
@@ -135,7 +136,8 @@ def test_a_node_renews_no_lease_but_its_own(s):
     disk = s.root("n1", "node.get", name="n3")["disk"]
     with s.tcp("n2", s.key("n3/keys")) as rpc:
         rpc.call("peer.hello", cluster="site", id=3, to=2, disk=disk)
-        rpc.socket.sendall(msgpack.packb([2, "peer.renew", {"node": 1, "incarnation": 1, "seq": 1}]))
+        renewal = {"node": 1, "incarnation": 1, "seq": 1}
+        rpc.socket.sendall(msgpack.packb([2, "peer.renew", renewal]))
         s.wait_for_log("n2", "peer.renew: a node renews only its own lease")
 
 
@@ -159,7 +161,8 @@ def test_a_group_grants_and_a_denial_wins(s):
         s.root(s.leader(), method, name=name, **params)
 
     change("access.grant", "gid:4100")
-    assert [access(4002, 4100), access(4002, 4000, 4100), access(4002, 4000)] == ["read"] * 2 + ["none"]
+    assert access(4002, 4100) == access(4002, 4000, 4100) == "read"
+    assert access(4002, 4000) == "none"
     change("access.grant", "uid:4002", access="full")
     assert [access(4002, 4100), access(4003, 4100)] == ["full", "read"]
     with s.local("n2", 4002, [4100]) as rpc:
@@ -226,9 +229,9 @@ def test_handles_of_the_library_get_what_was_granted(s, tmp_path):
     program = compile_program("access_demo", tmp_path)
 
     def run(user):
-        return subprocess.run([program, s.address("n2")], check=False, text=True, capture_output=True,
-                              env={**os.environ, "LD_LIBRARY_PATH": str(BIN), "HOLDFAST_LOGINS": str(s.dir / f"logins-{user}")}
-                              ).stdout
+        env = {"LD_LIBRARY_PATH": str(BIN), "HOLDFAST_LOGINS": str(s.dir / f"logins-{user}")}
+        return subprocess.run([program, s.address("n2")], env={**os.environ, **env}, check=False,
+                              text=True, capture_output=True).stdout
 
     assert run("rob") == run("nobody") == "not opened: 5\n"
     assert run("rita") == "granted 1, full handle 5, grant 5\n"
@@ -244,7 +247,8 @@ def test_the_check_lists_who_would_be_refused_and_securing_ends_them(s):
         for rpc in (plain, plain, local, listed):
             rpc.call("events.follow")
         check = s.root("n1", "cluster.secure", check=True)
-        found = [(c["kind"], c["address"], c["uid"], c["node"], c["calls"]) for c in check["callers"]]
+        found = [(c["kind"], c["address"], c["uid"], c["node"], c["calls"])
+                 for c in check["callers"]]
         assert ("plain", "127.0.0.1", None, "n2", 2) in found
         assert ("unix", None, 4005, "n3", 1) in found and 4006 not in [c[2] for c in found]
         assert not (check["secured"] or check["without_key"] or check["unanswered"])
