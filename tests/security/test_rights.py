@@ -17,6 +17,7 @@ from faults.tls import Tls
 
 pytestmark = pytest.mark.xdist_group("rights")
 DENIED, NOT_READY = 5, 21
+LONG = pytest.mark.skipif(not os.environ.get("HOLDFAST_TEST_LONG"), reason="make test-security")
 
 
 @pytest.fixture(scope="module", name="s")
@@ -201,12 +202,14 @@ def remove_while_calls_wait(s, name):
         rpc.call("group.list")
         follows.call("events.follow")
         with frozen(s, node):
-            numbers = [rpc.send("group.create", name="too-late"), rpc.send("group.list")]
+            numbers = [rpc.send("group.create", name="too-late"), rpc.send("group.list"),
+                       rpc.send("fence.create", name="f", properties={"agent": "/nowhere"},
+                                force=True)]  # It waits for a search, and keeps its author.
             s.root(leader, "access.remove", name=name)
         got = []
         with contextlib.suppress(Broken):
             got = answers(rpc, numbers)
-            assert [getattr(answer, "code", answer) for answer in got] == [DENIED] * 2
+            assert [getattr(answer, "code", answer) for answer in got] == [DENIED] * 3
         for ended in (rpc, follows):
             method, why = last_words(ended)[-1]
             assert (method, why["code"]) == ("closing", DENIED) and "not list" in why["message"]
@@ -257,8 +260,18 @@ def test_the_check_lists_who_would_be_refused_and_securing_ends_them(s):
         assert listed.call("group.list")
 
 
-def test_a_node_that_was_down_believes_nothing_until_it_has_caught_up(s):
-    """The last test: it leaves the cluster without a quorum for a while."""
+def take_snapshot(s, node):
+    for n in range(9000):
+        if list((s.dir / node / "raft").glob("snapshot-*.meta")):
+            return
+        s.root("n1", "group.set", name="hidden-group", properties={"Description": f"{n:4} " * 5000})
+    raise AssertionError("no snapshot")
+
+
+@pytest.mark.parametrize("finds", ["nothing", pytest.param("a-snapshot", marks=LONG)])
+def test_a_node_that_was_down_believes_nothing_until_it_has_caught_up(s, finds):
+    """The last test: it leaves the cluster without a quorum for a while. A snapshot lists the user
+    who is removed later, and is as new as the node's keyring."""
     def code(tls):
         with contextlib.suppress(Broken), s.tcp("n3", tls) as rpc:
             answer, = answers(rpc, [rpc.send("group.list", stale=True)])
@@ -267,6 +280,8 @@ def test_a_node_that_was_down_believes_nothing_until_it_has_caught_up(s):
         return None
 
     tls = s.user("walt")
+    if finds == "a-snapshot":
+        take_snapshot(s, "n3")
     s.catch_up()
     s.kill("n3")
     s.on("n1", "access", "remove", "walt")
