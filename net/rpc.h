@@ -143,7 +143,7 @@ const struct tls_peer *rpc_conn_tls(const struct rpc_conn *c);
 void rpc_conn_set_user(struct rpc_conn *c, void *user);
 void *rpc_conn_user(const struct rpc_conn *c);
 /* Give the connection other handlers and `data`, from the next message on. The former ones hear
- * nothing more of it, not even closed(). */
+ * nothing more of it, not even closed(). In a gate it is a peer's from now on. */
 void rpc_conn_hand_over(struct rpc_conn *c, const struct rpc_handlers *handlers, void *data);
 /* Write what is queued now, as far as that needs no waiting: for a last word before rpc_close(). */
 void rpc_flush(struct rpc_conn *c);

@@ -56,6 +56,7 @@ static void conn_finish(struct rpc_conn *c)
 {
     uv_stream_t *stream = c->stream;
 
+    rpc_gate_finish_works(c);
     rpc_calls_abort(c);
     if (c->state == RPC_ENDED) {
         free(stream);
@@ -94,24 +95,43 @@ void rpc_end(struct rpc_conn *c, uint32_t code)
         return;
     conn_enter(c, RPC_ENDED);
     c->code = code;
-    rpc_server_forget(c);
     rpc_requests_orphan(c);
+    rpc_server_forget(c);
     conn_close_helpers(c);
     uv_close((uv_handle_t *)c->stream, on_handle_closed);
 }
 
-void rpc_fault(struct rpc_conn *c, const char *format, ...)
+__attribute__((format(printf, 3, 0))) static void conn_drop(struct rpc_conn *c, const char *topic,
+                                                            const char *format, va_list args)
 {
     char reason[256];
-    va_list args;
 
     if (c->state == RPC_ENDED || c->state == RPC_DETACHED)
         return;
-    va_start(args, format);
     vsnprintf(reason, sizeof reason, format, args);
-    va_end(args);
-    log_warn("net", "%s: %s; connection closed", c->peer, reason);
+    if (c->seat.gate != NULL)
+        rpc_gate_tell_dropped(c, topic, reason);
+    else
+        log_warn("net", "%s: %s; connection closed", c->peer, reason);
     rpc_end(c, ERROR_INVALID_DATA);
+}
+
+void rpc_drop(struct rpc_conn *c, const char *topic, const char *format, ...)
+{
+    va_list args;
+
+    va_start(args, format);
+    conn_drop(c, topic, format, args);
+    va_end(args);
+}
+
+void rpc_fault(struct rpc_conn *c, const char *format, ...)
+{
+    va_list args;
+
+    va_start(args, format);
+    conn_drop(c, "protocol", format, args);
+    va_end(args);
 }
 
 void rpc_close(struct rpc_conn *c)
@@ -201,7 +221,7 @@ static void conn_deadline_passed(struct rpc_conn *c)
     else if (c->finished_writing)
         rpc_end(c, ERROR_OPERATION_ABORTED);
     else
-        rpc_fault(c, "did not read what was sent to it in %d ms", RPC_DRAIN_MS);
+        rpc_drop(c, "slow reader", "did not read what was sent to it in %d ms", RPC_DRAIN_MS);
 }
 
 static void on_timer(uv_timer_t *timer)
@@ -353,6 +373,7 @@ void rpc_conn_hand_over(struct rpc_conn *c, const struct rpc_handlers *handlers,
 {
     c->handlers = handlers;
     c->data = data;
+    rpc_gate_rank(c, RPC_RANK_PEER, NULL);
 }
 
 void *rpc_conn_user(const struct rpc_conn *c)

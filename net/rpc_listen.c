@@ -11,7 +11,7 @@
 #include "net/rpc_private.h"
 #include "net/socket.h"
 
-#define BACKLOG 512
+#define BACKLOG 4096
 #define PORT_TRIES 16
 #define RESOLVE_MS 10000
 

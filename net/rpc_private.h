@@ -8,6 +8,7 @@
  *   rpc_request.c requests of the peer and this side's replies
  *   rpc_server.c  accepting; rpc_listen.c makes the sockets
  *   rpc_dial.c    connecting
+ *   rpc_gate*.c   when an accepted connection is served, and its limits
  *
  * A connection is freed only by the close callback of its last handle, so whatever a handler does
  * to it, `c` stays valid until control is back in the loop. After each call of a handler only
@@ -17,6 +18,7 @@
 
 #include "net/msgpack.h"
 #include "net/rpc.h"
+#include "net/rpc_gate.h"
 #include "net/tls_session.h"
 
 enum rpc_state {
@@ -40,6 +42,8 @@ struct call; /* rpc_call.c */
 struct rpc_request {
     struct rpc_conn *conn; /* NULL once the connection has ended. */
     uint64_t id;
+    size_t frame_len;
+    struct rpc_share *share; /* Counts the request after its connection has ended; or NULL. */
     struct rpc_request *prev, *next;
 };
 
@@ -56,10 +60,31 @@ struct rpc_tls {
     const struct tls_engine *engine;
     struct tls_key *offer; /* RPC_UNDECIDED: the server's key, held. */
     struct tls_session *session;
-    struct bytes wire; /* Encrypted, not yet given to the kernel. */
-    size_t sealed;     /* Bytes at the start of `out` that have been encrypted. */
+    struct bytes wire;            /* Encrypted, not yet given to the kernel. */
+    size_t sealed;                /* Bytes at the start of `out` that have been encrypted. */
     bool finished, peer_finished; /* This side, or the peer, has said that it sends no more. */
     void (*shaken)(struct rpc_conn *c, void *data);
+};
+
+/* A connection's place in a gate. */
+struct rpc_seat {
+    struct rpc_gate *gate;   /* NULL: none, or the connection has ended. */
+    struct rpc_share *share; /* NULL if `gate` is, and for a peer. */
+    enum rpc_rank rank;
+    struct rpc_conn *prev, *next, *ready_prev, *ready_next; /* In the share's lists. */
+    struct rpc_work *works;
+    bool queued;
+    bool readable;     /* The poll has said so, and the socket has not been read since. */
+    bool greeted;      /* The first bytes have been looked at. */
+    bool spoke;        /* A whole message has arrived. */
+    bool kept;         /* See rpc_gate_keep(). */
+    unsigned services; /* Counts the first few reads. */
+    /* What the share's sums hold for this connection. */
+    unsigned requests;
+    size_t request_bytes, held_bytes;
+    /* For how long each limit of time has been running. */
+    unsigned message_ms, stranger_ms, unread_ms, idle_ms;
+    size_t unwritten; /* Of the write under way, at the last sweep. */
 };
 
 struct rpc_conn {
@@ -82,6 +107,7 @@ struct rpc_conn {
     unsigned gid_count;
     bool local;
     struct rpc_tls tls;
+    struct rpc_seat seat;
 
     struct rpc_server *server; /* NULL if dialled, ended or detached. */
     struct rpc_conn *prev, *next;
@@ -89,8 +115,10 @@ struct rpc_conn {
     struct bytes in;
     struct msgpack_scan scan; /* Scan of the frame at the start of `in`. */
     bool dispatching;
+    bool has_backlog; /* `in` may hold whole frames. */
     struct rpc_request *requests;
     unsigned in_flight;
+    size_t request_bytes; /* Frames of the requests in flight. */
 
     struct bytes out;     /* Queued, not yet given to the kernel. */
     struct bytes writing; /* Given to libuv; empty when no write is under way. */
@@ -122,6 +150,9 @@ uv_stream_t *rpc_stream_alloc(void);
 void rpc_end(struct rpc_conn *c, uint32_t code);
 /* The peer broke a rule: log it and end. */
 void rpc_fault(struct rpc_conn *c, const char *format, ...) __attribute__((format(printf, 2, 3)));
+/* The same for a peer that has passed a limit; `topic` is a literal that names the limit. */
+void rpc_drop(struct rpc_conn *c, const char *topic, const char *format, ...)
+    __attribute__((format(printf, 3, 4)));
 /* Go on with draining or detaching: all output has been written. */
 void rpc_drained(struct rpc_conn *c);
 /* Set the timer to the earliest of the deadlines. */
@@ -132,6 +163,8 @@ void rpc_server_forget(struct rpc_conn *c);
 /* ------------------------------------------------------------- rpc_read.c */
 
 void rpc_read_start(struct rpc_conn *c);
+/* Read what the socket has, once, and dispatch it. */
+void rpc_read_now(struct rpc_conn *c);
 /* Dispatch the whole frames in `c->in`, as far as the limit allows. */
 void rpc_dispatch(struct rpc_conn *c);
 bool rpc_is_stalled(const struct rpc_conn *c);
@@ -145,6 +178,31 @@ void rpc_out_queued(struct rpc_conn *c);
 /* Have turn_end() of rpc_write.c run in this turn of the loop, before the loop blocks. */
 void rpc_turn_schedule(struct rpc_conn *c);
 void rpc_turn_init(struct rpc_conn *c);
+/* Give the queued output to the kernel, or its next piece. */
+void rpc_write_out(struct rpc_conn *c);
+
+/* ------------------------------------------------------------ rpc_gate*.c */
+
+/* A server calls the first before its `accepted` callback, and the second after it. */
+void rpc_gate_enter(struct rpc_conn *c, struct rpc_gate *g);
+void rpc_gate_entered(struct rpc_conn *c);
+void rpc_gate_leave(struct rpc_conn *c);
+/* Let a request count in its share until it is answered, although its connection ends. Otherwise a
+ * caller could leave any number of requests behind. */
+void rpc_gate_adopt(struct rpc_conn *c, struct rpc_request *r);
+void rpc_gate_release(struct rpc_request *r);
+void rpc_gate_finish_works(struct rpc_conn *c);
+/* These four also take a connection without a share. */
+void rpc_gate_judge(struct rpc_conn *c);
+bool rpc_gate_has_time(const struct rpc_conn *c);
+size_t rpc_frame_bytes_max(const struct rpc_conn *c);
+/* Bring the share's sums up to date. May end any connection of the gate. */
+void rpc_gate_account(struct rpc_conn *c);
+/* These three need a share. */
+void rpc_gate_readable(struct rpc_conn *c);
+void rpc_gate_queue(struct rpc_conn *c);
+bool rpc_gate_stalls(const struct rpc_conn *c);
+void rpc_gate_tell_dropped(struct rpc_conn *c, const char *topic, const char *reason);
 
 /* -------------------------------------------------------------- rpc_tls.c */
 
@@ -172,7 +230,7 @@ void rpc_calls_abort(struct rpc_conn *c);
 
 /* ---------------------------------------------------------- rpc_request.c */
 
-void rpc_request_arrived(struct rpc_conn *c, const struct value *message);
+void rpc_request_arrived(struct rpc_conn *c, const struct value *message, size_t frame_len);
 /* Separate the peer's requests from a connection that ends. Replies to them are dropped. */
 void rpc_requests_orphan(struct rpc_conn *c);
 

@@ -1,18 +1,21 @@
 #include <assert.h>
+#include <errno.h>
 #include <string.h>
+#include <sys/socket.h>
 
 #include "base/error.h"
 #include "base/log.h"
 #include "net/rpc_private.h"
 
 #define READ_SIZE ((size_t)16 << 10)
+#define READ_SIZE_MAX ((size_t)64 << 10)
 #define READ_ROOM_MIN ((size_t)4 << 10)
 
 static void read_ended(struct rpc_conn *c, int rc);
 
 bool rpc_is_stalled(const struct rpc_conn *c)
 {
-    return c->in_flight >= c->limits.in_flight_max;
+    return c->in_flight >= c->limits.in_flight_max || (c->seat.share != NULL && rpc_gate_stalls(c));
 }
 
 /* --------------------------------------------------------------- messages */
@@ -27,7 +30,7 @@ static bool is_params(const struct value *v)
     return v->type == VALUE_MAP || v->type == VALUE_NIL;
 }
 
-static const char *request_dispatch(struct rpc_conn *c, const struct value *message)
+static const char *request_dispatch(struct rpc_conn *c, const struct value *message, size_t len)
 {
     const struct value *items = message->items;
 
@@ -35,7 +38,7 @@ static const char *request_dispatch(struct rpc_conn *c, const struct value *mess
         return "a request is [0, id, method, params]";
     if (!is_params(&items[3]))
         return "the params of a request are a map or nil";
-    rpc_request_arrived(c, message);
+    rpc_request_arrived(c, message, len);
     return NULL;
 }
 
@@ -53,13 +56,13 @@ static const char *notification_dispatch(struct rpc_conn *c, const struct value 
 }
 
 /* Handle a message. Returns NULL, or what is wrong with it. */
-static const char *message_dispatch(struct rpc_conn *c, const struct value *message)
+static const char *message_dispatch(struct rpc_conn *c, const struct value *message, size_t len)
 {
     if (message->type != VALUE_ARRAY || message->len == 0 || message->items[0].type != VALUE_UINT)
         return "a message is an array that begins with its kind";
     switch (message->items[0].uint) {
     case 0:
-        return request_dispatch(c, message);
+        return request_dispatch(c, message, len);
     case 1:
         return rpc_call_answered(c, message);
     case 2:
@@ -76,12 +79,16 @@ static void frame_dispatch(struct rpc_conn *c, const uint8_t *frame, size_t len)
     const char *wrong = "not MessagePack";
 
     if (msgpack_read(frame, len, &a, &message) == ERROR_SUCCESS)
-        wrong = message_dispatch(c, message);
+        wrong = message_dispatch(c, message, len);
     arena_release(&a);
     if (wrong != NULL)
         rpc_fault(c, "sent a wrong message: %s", wrong);
     else if (c->state == RPC_OPEN)
         c->deadline_ms = 0; /* The peer has sent a valid message in time. */
+    c->seat.spoke = true;
+    c->seat.message_ms = c->seat.idle_ms = 0;
+    rpc_gate_judge(c);
+    rpc_gate_account(c);
 }
 
 /* Handle one frame at the start of `data`. Returns its length, or 0 if the
@@ -90,12 +97,12 @@ static size_t frame_take(struct rpc_conn *c, const uint8_t *data, size_t len)
 {
     size_t frame_len;
 
-    switch (msgpack_scan(&c->scan, data, len, c->limits.frame_bytes_max)) {
+    switch (msgpack_scan(&c->scan, data, len, rpc_frame_bytes_max(c))) {
     case MSGPACK_SCAN_MORE:
         return 0;
     case MSGPACK_SCAN_BAD:
         rpc_fault(c, "sent what is not MessagePack, or larger than %zu bytes, or deeper than %d",
-                  c->limits.frame_bytes_max, MSGPACK_DEPTH_MAX);
+                  rpc_frame_bytes_max(c), MSGPACK_DEPTH_MAX);
         return 0;
     case MSGPACK_SCAN_DONE:
         break;
@@ -112,11 +119,14 @@ void rpc_dispatch(struct rpc_conn *c)
 
     assert(!c->dispatching);
     c->dispatching = true;
-    while (c->state == RPC_OPEN && start < c->in.len && taken > 0 && !rpc_is_stalled(c)) {
+    rpc_gate_judge(c);
+    while (c->state == RPC_OPEN && start < c->in.len && taken > 0 && !rpc_is_stalled(c) &&
+           (start == 0 || rpc_gate_has_time(c))) {
         taken = frame_take(c, c->in.data + start, c->in.len - start);
         start += taken;
     }
     c->dispatching = false;
+    c->has_backlog = start < c->in.len && taken > 0;
 
     if (c->state == RPC_DETACHING && start < c->in.len)
         rpc_fault(c, "sent more data before the handshake had ended");
@@ -128,6 +138,8 @@ void rpc_dispatch(struct rpc_conn *c)
         return;
     if (rpc_is_stalled(c))
         uv_read_stop(c->stream);
+    else if (c->has_backlog)
+        rpc_turn_schedule(c);
     else if (c->tls.peer_finished)
         read_ended(c, UV_EOF);
     else
@@ -136,17 +148,22 @@ void rpc_dispatch(struct rpc_conn *c)
 
 /* ----------------------------------------------------------------- reading */
 
+static uv_buf_t read_room(struct rpc_conn *c)
+{
+    /* The buffer of a large frame grows only with the bytes that have arrived, whatever the
+     * frame's header announced. */
+    if (c->in.size - c->in.len < READ_ROOM_MIN)
+        bytes_reserve(&c->in, READ_SIZE);
+    return (uv_buf_t){.base = (char *)c->in.data + c->in.len, .len = c->in.size - c->in.len};
+}
+
+/* A connection in a gate gets no buffer. libuv then reads nothing, and reports UV_ENOBUFS. */
 static void on_alloc(uv_handle_t *handle, size_t suggested, uv_buf_t *buf)
 {
     struct rpc_conn *c = handle->data;
 
     (void)suggested;
-    /* The buffer of a large frame grows only with the bytes that have arrived, whatever the
-     * frame's header announced. */
-    if (c->in.size - c->in.len < READ_ROOM_MIN)
-        bytes_reserve(&c->in, READ_SIZE);
-    buf->base = (char *)c->in.data + c->in.len;
-    buf->len = c->in.size - c->in.len;
+    *buf = c->seat.share != NULL ? uv_buf_init(NULL, 0) : read_room(c);
 }
 
 static void read_ended(struct rpc_conn *c, int rc)
@@ -161,21 +178,43 @@ static void read_ended(struct rpc_conn *c, int rc)
         rpc_end(c, rc == UV_EOF ? (uint32_t)ERROR_SUCCESS : rpc_error_from_uv(rc));
 }
 
-static void on_read(uv_stream_t *stream, ssize_t nread, const uv_buf_t *buf)
+static void read_done(struct rpc_conn *c, ssize_t nread)
 {
-    struct rpc_conn *c = stream->data;
-
-    (void)buf;
     if (nread < 0) {
         read_ended(c, (int)nread);
         return;
     }
     /* A draining connection needs only the end of the handshake, so that its output can leave. */
-    if (nread == 0 || (c->state == RPC_DRAINING &&
-                       (c->tls.phase == RPC_PLAIN || c->tls.phase == RPC_SECURE)))
+    if (nread == 0 ||
+        (c->state == RPC_DRAINING && (c->tls.phase == RPC_PLAIN || c->tls.phase == RPC_SECURE)))
         return;
     rpc_tls_received(c, (size_t)nread);
     rpc_dispatch(c);
+}
+
+static void on_read(uv_stream_t *stream, ssize_t nread, const uv_buf_t *buf)
+{
+    struct rpc_conn *c = stream->data;
+
+    (void)buf;
+    if (nread == UV_ENOBUFS && c->seat.share != NULL)
+        rpc_gate_readable(c);
+    else
+        read_done(c, nread);
+}
+
+void rpc_read_now(struct rpc_conn *c)
+{
+    uv_buf_t room = read_room(c);
+    uv_os_fd_t fd = -1;
+    ssize_t n;
+
+    uv_fileno((uv_handle_t *)c->stream, &fd);
+    n = recv(fd, room.base, room.len < READ_SIZE_MAX ? room.len : READ_SIZE_MAX, MSG_DONTWAIT);
+    if (n >= 0)
+        read_done(c, n > 0 ? n : UV_EOF);
+    else if (errno != EAGAIN && errno != EINTR)
+        read_done(c, -errno);
 }
 
 void rpc_read_start(struct rpc_conn *c)

@@ -8,7 +8,7 @@
 
 enum { REPLY_HEAD_MAX = 16 }; /* Bytes of a response before its result. */
 
-void rpc_request_arrived(struct rpc_conn *c, const struct value *message)
+void rpc_request_arrived(struct rpc_conn *c, const struct value *message, size_t frame_len)
 {
     struct rpc_request *r = xcalloc(1, sizeof *r);
 
@@ -16,6 +16,8 @@ void rpc_request_arrived(struct rpc_conn *c, const struct value *message)
     r->id = message->items[1].uint;
     DL_APPEND(c->requests, r);
     c->in_flight++;
+    r->frame_len = frame_len;
+    c->request_bytes += frame_len;
     if (c->handlers->request == NULL)
         rpc_reply_error(r, ERROR_CALL_NOT_IMPLEMENTED, NULL);
     else
@@ -30,8 +32,10 @@ void rpc_requests_orphan(struct rpc_conn *c)
     {
         DL_DELETE(c->requests, r);
         r->conn = NULL;
+        rpc_gate_adopt(c, r);
     }
     c->in_flight = 0;
+    c->request_bytes = 0;
 }
 
 unsigned rpc_conn_unanswered(const struct rpc_conn *c)
@@ -56,8 +60,10 @@ static struct bytes *reply_begin(struct rpc_request *r, struct rpc_conn **ret_co
     if (c != NULL) {
         DL_DELETE(c->requests, r);
         c->in_flight--;
+        c->request_bytes -= r->frame_len;
         out = rpc_out(c);
     }
+    rpc_gate_release(r);
     free(r);
     if (out == NULL)
         return NULL;

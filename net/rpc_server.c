@@ -16,6 +16,7 @@
 
 enum {
     ACCEPT_BATCH = 64, /* After so many, let the loop do other work. */
+    ACCEPT_BATCH_GATED = 8,
     ACCEPT_PAUSE_MS = 100,
     COMPLAINT_MS = 1000,
 };
@@ -26,7 +27,8 @@ struct rpc_server {
     void (*accepted)(struct rpc_conn *c, void *data);
     void *data;
     struct rpc_limits limits;
-    struct tls_key *key; /* Held; NULL: connections are plain. */
+    struct tls_key *key;   /* Held; NULL: connections are plain. */
+    struct rpc_gate *gate; /* NULL: none. */
     struct rpc_listening listening;
     uv_poll_t polls[RPC_LISTENERS_MAX];
     uv_timer_t pause;
@@ -74,11 +76,15 @@ static void conn_accepted(struct rpc_server *s, int fd)
         DL_APPEND(s->conns, c);
         if (s->key != NULL && !c->local)
             rpc_tls_offer(c, s->key);
-        c->deadline_ms = uv_now(s->loop) + c->limits.idle_ms;
+        if (s->gate != NULL)
+            rpc_gate_enter(c, s->gate);
+        else
+            c->deadline_ms = uv_now(s->loop) + c->limits.idle_ms;
         rpc_timer_update(c);
     }
     if (s->accepted != NULL)
         s->accepted(c, s->data);
+    rpc_gate_entered(c);
 }
 
 /* True if an error of accept() concerns only the connection that it was about to return (accept(2)
@@ -106,10 +112,11 @@ static void on_acceptable(uv_poll_t *poll, int status, int events)
 {
     struct rpc_server *s = poll->data;
     int listener = s->listening.fds[poll - s->polls];
+    int batch = s->gate != NULL ? ACCEPT_BATCH_GATED : ACCEPT_BATCH;
 
     (void)status;
     (void)events;
-    for (int i = 0; i < ACCEPT_BATCH && !s->closing; i++) {
+    for (int i = 0; i < batch && !s->closing; i++) {
         int fd = accept4(listener, NULL, NULL, SOCK_NONBLOCK | SOCK_CLOEXEC);
 
         if (fd >= 0) {
@@ -127,6 +134,7 @@ void rpc_server_forget(struct rpc_conn *c)
 {
     if (c->server == NULL)
         return;
+    rpc_gate_leave(c);
     DL_DELETE(c->server->conns, c);
     c->server = NULL;
 }
@@ -167,6 +175,11 @@ uint32_t rpc_server_open(uv_loop_t *loop, const struct address *address, mode_t 
 uint16_t rpc_server_port(const struct rpc_server *s)
 {
     return s->listening.port;
+}
+
+void rpc_server_set_gate(struct rpc_server *s, struct rpc_gate *g)
+{
+    s->gate = g;
 }
 
 void rpc_server_set_key(struct rpc_server *s, struct tls_key *key)

@@ -1,6 +1,4 @@
 /* TLS between a connection's socket and its buffers `in` and `out`. */
-#include <assert.h>
-
 #include "base/error.h"
 #include "net/rpc_private.h"
 
@@ -83,7 +81,7 @@ void rpc_tls_begin(struct rpc_conn *c, struct tls_key *key,
     if (c->state != RPC_OPEN)
         return;
     c->tls.shaken = shaken;
-    tls_open(c, key, TLS_CLIENT);
+    tls_open(c, key, TLS_PEER);
     tls_shake(c);
 }
 

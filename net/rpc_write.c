@@ -3,7 +3,8 @@
  * Two handles notice the end of a turn; they are active only while something is queued. The check
  * handle runs right after the poll; most output is queued by the poll's callbacks. The idle handle
  * runs before the poll, and writes what timers and callbacks of other phases queued. While the idle
- * handle is active, libuv does not block in the poll, so queued output never waits for an event. */
+ * handle is active, libuv does not block in the poll, so queued output never waits for an event.
+ * A connection in a gate is written when the gate serves it, and does not use these handles. */
 #include <assert.h>
 
 #include "base/error.h"
@@ -12,19 +13,20 @@
 /* A buffer of at most this size is kept for the next turn. */
 #define OUT_KEEP ((size_t)1024)
 
-static void out_flush(struct rpc_conn *c);
-
 static void on_written(uv_write_t *write, int status)
 {
     struct rpc_conn *c = write->data;
 
     bytes_release(&c->writing);
+    c->seat.unread_ms = 0;
     if (c->state == RPC_ENDED)
         return;
     if (status != 0)
         rpc_end(c, rpc_error_from_uv(status));
+    else if (c->seat.share != NULL)
+        rpc_gate_queue(c);
     else
-        out_flush(c);
+        rpc_write_out(c);
 }
 
 /* The kernel did not take all: libuv waits for room and writes the rest. */
@@ -67,7 +69,7 @@ static bool out_write(struct rpc_conn *c, struct bytes *ready)
     return true;
 }
 
-static void out_flush(struct rpc_conn *c)
+void rpc_write_out(struct rpc_conn *c)
 {
     if (c->writing.len > 0)
         return;
@@ -87,11 +89,12 @@ static void out_flush(struct rpc_conn *c)
 void rpc_flush(struct rpc_conn *c)
 {
     if (c->state == RPC_OPEN)
-        out_flush(c);
+        rpc_write_out(c);
 }
 
 static void turn_end(struct rpc_conn *c)
 {
+    rpc_gate_finish_works(c); /* Left from the time before `c` was a peer's. */
     /* A reply may have made room for requests that wait in the buffer. */
     if (c->state == RPC_OPEN && !rpc_is_stalled(c))
         rpc_dispatch(c);
@@ -100,7 +103,7 @@ static void turn_end(struct rpc_conn *c)
     uv_idle_stop(&c->idle);
     uv_check_stop(&c->check);
     c->turn_pending = false;
-    out_flush(c);
+    rpc_write_out(c);
 }
 
 static void on_idle(uv_idle_t *idle)
@@ -123,6 +126,10 @@ void rpc_turn_init(struct rpc_conn *c)
 
 void rpc_turn_schedule(struct rpc_conn *c)
 {
+    if (c->seat.share != NULL) {
+        rpc_gate_queue(c);
+        return;
+    }
     if (c->turn_pending || c->state == RPC_ENDED || c->state == RPC_DETACHED)
         return;
     c->turn_pending = true;
@@ -140,7 +147,7 @@ void rpc_out_queued(struct rpc_conn *c)
     size_t waiting = rpc_conn_waiting(c);
 
     if (waiting > c->limits.out_bytes_max)
-        rpc_fault(c, "is not reading: %zu bytes are queued for it", waiting);
-    else
-        rpc_turn_schedule(c);
+        rpc_drop(c, "slow reader", "is not reading: %zu bytes are queued for it", waiting);
+    rpc_turn_schedule(c);
+    rpc_gate_account(c);
 }

@@ -78,6 +78,12 @@ void socket_tune_tcp(int fd, unsigned user_timeout_ms)
         socket_set(fd, IPPROTO_TCP, TCP_USER_TIMEOUT, (int)user_timeout_ms);
 }
 
+void socket_limit_unsent(int fd, unsigned bytes, unsigned timeout_ms)
+{
+    socket_set(fd, IPPROTO_TCP, TCP_NOTSENT_LOWAT, (int)bytes);
+    socket_set(fd, IPPROTO_TCP, TCP_USER_TIMEOUT, (int)timeout_ms);
+}
+
 char *socket_address_text(const struct sockaddr *address, socklen_t len)
 {
     struct address a = {.is_unix = false};

@@ -25,6 +25,9 @@ struct addrinfo *socket_literal(const char *host, uint16_t port);
 
 /* Set NODELAY, keepalive and, if not 0, TCP_USER_TIMEOUT. Errors are ignored. */
 void socket_tune_tcp(int fd, unsigned user_timeout_ms);
+/* Let the kernel keep at most `bytes` that it cannot send yet (0: the system's limit), and end the
+ * connection if the peer acknowledges nothing for `timeout_ms`. Errors are ignored. */
+void socket_limit_unsent(int fd, unsigned bytes, unsigned timeout_ms);
 
 /* socket_address_text() formats an address; socket_peer_text() describes a socket's peer, for logs.
  * The caller frees the text. */

@@ -127,8 +127,8 @@ static uint32_t files_load(struct tls_key *k, const struct tls_files *files, cha
         return ERROR_INVALID_DATA;
     }
     if (!tls_public_key_is_cheap(k->public_key)) {
-        *ret_why = xasprintf("the key %s is not ECDSA, EdDSA or RSA of at most 8192 bits",
-                             files->key);
+        *ret_why =
+            xasprintf("the key %s is not ECDSA, EdDSA or RSA of at most 8192 bits", files->key);
         return ERROR_INVALID_DATA;
     }
     return ERROR_SUCCESS;

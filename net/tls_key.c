@@ -7,7 +7,7 @@
 #include "net/tls_private.h"
 
 /* Finite-field groups are left out: a stranger could choose one that costs 100 ms a handshake. */
-#define PRIORITY                                                                                   \
+#define PRIORITY \
     "NORMAL:-VERS-ALL:+VERS-TLS1.3:-GROUP-ALL:+GROUP-X25519:+GROUP-SECP256R1:+GROUP-SECP384R1"
 
 /* Begins all that tls_sign() signs, so that no signature is valid in a handshake or certificate. */
@@ -100,8 +100,8 @@ int tls_key_complete(struct tls_key *k)
     int rc = gnutls_certificate_allocate_credentials(&k->credentials);
 
     if (rc >= 0)
-        rc = gnutls_certificate_set_x509_key(k->credentials, k->chain, (int)k->chain_len,
-                                             k->secret);
+        rc =
+            gnutls_certificate_set_x509_key(k->credentials, k->chain, (int)k->chain_len, k->secret);
     if (rc >= 0)
         rc = gnutls_priority_init(&k->priority, PRIORITY, NULL);
     if (rc >= 0)
@@ -147,7 +147,8 @@ static int certificate_fill(gnutls_x509_crt_t certificate, gnutls_x509_privkey_t
     if (rc >= 0)
         rc = gnutls_x509_crt_set_activation_time(certificate, 1);
     if (rc >= 0)
-        rc = gnutls_x509_crt_set_expiration_time(certificate, GNUTLS_X509_NO_WELL_DEFINED_EXPIRATION);
+        rc = gnutls_x509_crt_set_expiration_time(certificate,
+                                                 GNUTLS_X509_NO_WELL_DEFINED_EXPIRATION);
     if (rc >= 0)
         rc = gnutls_x509_crt_set_key(certificate, secret);
     /* The two identifiers let other TLS libraries tell certificates of one name apart. */

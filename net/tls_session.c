@@ -84,6 +84,7 @@ static int on_certificate_verify(gnutls_session_t gnutls, unsigned type, unsigne
 static struct tls_session *session_open(struct tls_key *k, enum tls_side side)
 {
     struct tls_session *s = xcalloc(1, sizeof *s);
+    gnutls_datum_t protocol = {(unsigned char *)TLS_PEER_PROTOCOL, sizeof TLS_PEER_PROTOCOL - 1};
     unsigned flags = side == TLS_SERVER
                          ? GNUTLS_SERVER
                          : GNUTLS_CLIENT | GNUTLS_FORCE_CLIENT_CERT | GNUTLS_KEY_SHARE_TOP;
@@ -97,6 +98,8 @@ static struct tls_session *session_open(struct tls_key *k, enum tls_side side)
         abort();
     if (side == TLS_SERVER)
         gnutls_certificate_server_set_request(s->gnutls, GNUTLS_CERT_REQUEST);
+    if (side == TLS_PEER)
+        gnutls_alpn_set_protocols(s->gnutls, &protocol, 1, 0);
     gnutls_session_set_ptr(s->gnutls, s);
     gnutls_handshake_set_timeout(s->gnutls, 0); /* The owner of the socket keeps the time. */
     gnutls_handshake_set_max_packet_length(s->gnutls, HANDSHAKE_BYTES_MAX);

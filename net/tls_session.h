@@ -13,7 +13,10 @@ enum { TLS_FIRST_BYTE = 0x16 };
 
 struct tls_session;
 
-enum tls_side { TLS_CLIENT, TLS_SERVER };
+/* TLS_PEER is a client that names TLS_PEER_PROTOCOL in its first bytes (ALPN). That proves nothing.
+ * It only lets a busy server take the handshake sooner (net/rpc_gate.h). */
+enum tls_side { TLS_CLIENT, TLS_PEER, TLS_SERVER };
+#define TLS_PEER_PROTOCOL "holdfast-peer"
 
 enum tls_result {
     TLS_OK,
