@@ -200,11 +200,11 @@ $(CORPORA:%=$(BUILD)/tests/fuzz-%): $(BUILD)/tests/fuzz-%: $(BUILD)/tests/fuzz/%
 
 .PHONY: test tests-build
 tests-build: build faults-build $(UNITS) $(addprefix $(BUILD)/tests/corpus-,$(CORPORA)) $(BUILD)/tests/play-scenarios \
-             $(BUILD)/tests/sim/sim $(BUILD)/tests/log-lives $(BUILD)/tests/bench/groupmgr chaos-build
+             $(BUILD)/tests/sim/sim $(BUILD)/tests/log-lives $(BUILD)/tests/bench/groupmgr chaos-build floods-build
 test:
 	@scripts/deps --tests
 	@$(MAKE) --no-print-directory -j$$(nproc) MODE=debug tests-build
-	@$(MAKE) --no-print-directory -j$$(nproc) MODE=release build manuals faults-build chaos-build
+	@$(MAKE) --no-print-directory -j$$(nproc) MODE=release build manuals faults-build chaos-build floods-build
 	@scripts/test
 
 # `make log-lives SEEDS=n [FROM=s]`: random histories of a log on real files.
@@ -379,6 +379,7 @@ help:
 	@echo "make upgrade    nodes of the last release beside today's"
 	@echo "make bench-sizes  a cluster of 8,192 groups and 65,536 resources: no lease lost, no group Failed"
 	@echo "make bench-processes  1,000 processes on one node: running in 10 s, idle at 3 % of a core"
+	@echo "make bench-floods  thousands of callers that misbehave, SECONDS=60 each: no lease lost"
 	@echo "make bench-ending  how long hundreds of services take to be gone"
 	@echo "make deb        four Debian packages, in build/deb"
 	@echo "make install    to PREFIX=/usr/local; make uninstall takes it away again"
@@ -396,10 +397,11 @@ clean:
 # `make bench` compares with bare libraft and etcd; BENCH=quick takes a minute.
 # Always the release build: sanitizers would measure themselves.
 bench_objects = $(call objects,$(addprefix tests/bench/,$(1)))
-$(BUILD)/tests/bench/load: $(call bench_objects,load.c request.c histogram.c) $(GROUPMGR) \
-                           $(call objects,net/msgpack.c net/msgpack_scan.c) $(BASE)
+$(BUILD)/tests/bench/load: $(call bench_objects,load.c request.c histogram.c tool.c) $(GROUPMGR)
+$(BUILD)/tests/bench/flood: $(call bench_objects,flood.c tool.c)
+$(BUILD)/tests/bench/load $(BUILD)/tests/bench/flood: $(CLIENTNET) $(BASE)
 	@$(if $(V),,echo "  LINK  $@")
-	$(Q)$(CC) $(LDFLAGS) -o $@ $^ -lmsgpackc $(LIBS_BASE)
+	$(Q)$(CC) $(LDFLAGS) -o $@ $^ $(LIBS_CLIENT) $(LIBS_TLS) $(LIBS_BASE)
 $(BUILD)/tests/bench/libraft: $(call bench_objects,libraft.c histogram.c) $(BASE)
 	@$(if $(V),,echo "  LINK  $@")
 	$(Q)$(CC) $(LDFLAGS) -o $@ $^ -lraft -luv $(LIBS_BASE)
@@ -458,6 +460,15 @@ bench-ending:
 	@$(MAKE) --no-print-directory MODE=release build/release/tests/bench/ending
 	@build/release/tests/bench/ending $(RUNS)
 
+# `make bench-floods`: callers that misbehave, SECONDS=60 of each kind on each node, checked. ARGS=
+# what else scripts/bench-floods takes.
+.PHONY: bench-floods floods-build
+floods-build: build $(BUILD)/tests/bench/load $(BUILD)/tests/bench/flood
+bench-floods:
+	@scripts/deps --tests
+	@$(MAKE) --no-print-directory MODE=release floods-build
+	@scripts/bench-floods --seconds $(SECONDS_EACH) $(ARGS)
+
 .PHONY: bench bench-programs
 bench-programs: build $(BUILD)/tests/bench/load $(BUILD)/tests/bench/libraft
 bench:
@@ -473,7 +484,7 @@ SIM_PRODUCT := $(filter-out base/memory.c base/clock.c base/log.c base/reset_mar
     $(call sources,groupmgr) net/msgpack.c net/msgpack_scan.c net/address.c net/voucher.c \
     $(addprefix net/,guest.c proof.c proof_file.c proof_params.c token.c) \
     $(filter-out %/acked.c %/aio.c %/disk_check.c %/segments.c %/room.c %/lent_socket.c %/heap.c %/history.c,$(wildcard consensus/*.c)) \
-    $(filter-out $(addprefix node/,main.c config.c config_keys.c mark_store.c notify.c hangup.c daemon_supervisor.c own_id.c farewell.c peers_file.c peer_ids.c container.c doubt.c loop_gap.c aio_room.c machine_id.c own_name.c installed.c driver_query.c api/resource_logs.c log_keeper.c),$(call sources,node)) \
+    $(filter-out $(addprefix node/,main.c config.c config_keys.c mark_store.c notify.c hangup.c daemon_supervisor.c own_id.c farewell.c peers_file.c peer_ids.c container.c doubt.c loop_gap.c aio_room.c machine_id.c own_name.c installed.c driver_query.c api/resource_logs.c api/limits.c log_keeper.c),$(call sources,node)) \
     $(addprefix resources/,fence_metadata.c monitor_link.c monitor_orders.c monitor_protocol.c) $(TYPES_DATA) \
     $(addprefix resources/monitor/,host.c lease_expiry.c lease.c life.c self_fencing.c unit.c unit_checks.c unit_budget.c unit_obstacle.c unit_timeout.c watchdog.c)
 # The product's own own_id.c, above small files that tests/sim/folder.c keeps.

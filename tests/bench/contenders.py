@@ -10,6 +10,7 @@ import ctypes
 import json
 import os
 import pathlib
+import re
 import signal
 import socket
 import subprocess
@@ -88,7 +89,7 @@ class Holdfast:
         self.nodes = ["n1", "n2", "n3"]
         folder.mkdir()
         try:
-            self.cluster("up", "-n", "3", "--mode", mode)
+            self.cluster("up", "-n", "3", "--mode", mode, "--open")  # For plain TCP.
         except BaseException:
             self.close()
             raise
@@ -120,6 +121,10 @@ class Holdfast:
     def socket(self, node):
         return self.folder / node / "api.sock"
 
+    def port(self, node):
+        text = (self.folder / node / "holdfast.conf").read_text()
+        return re.search(rf"\b{node}=127\.0\.0\.1:(\d+)", text)[1]
+
     def pids(self):
         """{node: {what: pid}}"""
         found = {}
@@ -132,11 +137,13 @@ class Holdfast:
         return found
 
     def measure(self, what, clients, seconds, warmup):
-        """`what`: (set or get, leader or follower)."""
-        call, where = what
+        """`what`: (set or get, leader or follower), and then tcp or tls unless the Unix socket
+        is meant."""
+        call, where, *over = what
         leader = self.leader()
         node = leader if where == "leader" else next(n for n in self.nodes if n != leader)
-        out = output_of([self.build / "tests" / "bench" / "load", "--socket", self.socket(node),
+        way = ["--port", self.port(node)] if over else ["--socket", self.socket(node)]
+        out = output_of([self.build / "tests" / "bench" / "load", *way, *["--tls"] * ("tls" in over),
                          "--clients", clients, "--call", call, "--seconds", seconds,
                          "--warmup", warmup, "--bytes", BYTES], 60 + seconds)
         return json.loads(out)

@@ -1,12 +1,13 @@
 /* A closed loop of N clients of one node: each has its own connection and its
  * own group, and makes its next call when the last one is answered.
  *
- *   load --socket PATH --clients N --call set|get [--seconds S] [--warmup S] [--bytes B]
+ *   load --socket PATH|--port P [--tls|--key FOLDER] --clients N --call set|get
+ *        [--seconds S] [--warmup S] [--bytes B]
  *
+ * P is a port of 127.0.0.1. --tls shows a new key, --key that of a login.
  * One line of JSON on standard output. B is what a `set` takes in the log. */
 #include <errno.h>
 #include <getopt.h>
-#include <stdarg.h>
 #include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -14,20 +15,20 @@
 #include <sys/epoll.h>
 #include <sys/random.h>
 #include <sys/resource.h>
-#include <sys/socket.h>
-#include <sys/un.h>
 #include <time.h>
 #include <unistd.h>
 
+#include "base/clock.h"
 #include "base/error.h"
 #include "base/memory.h"
+#include "net/client_private.h"
 #include "tests/bench/histogram.h"
 #include "tests/bench/request.h"
+#include "tests/bench/tool.h"
 
 enum {
     CLIENTS_MAX = 1024,
     EVENTS = 256,
-    READ_ROOM = 4096,
     FIRST_ID = 1 << 16, /* See answer_read(). */
     DESCRIPTION_MIN = 8,
     DESCRIPTION_MAX = 1000,
@@ -35,7 +36,7 @@ enum {
 };
 
 struct client {
-    int fd;
+    struct client_stream stream;
     struct request create, call;
     struct request *current;
     uint32_t id; /* Of the call that is out. */
@@ -44,7 +45,8 @@ struct client {
 };
 
 struct load {
-    const char *socket;
+    struct address address;
+    struct tls_key *key; /* NULL: plain. */
     enum request_kind kind;
     unsigned client_count;
     double seconds, warmup;
@@ -58,19 +60,6 @@ struct load {
     uint32_t first_error;
     struct histogram latencies;
 };
-
-static void die(const char *format, ...) __attribute__((format(printf, 1, 2), noreturn));
-static void die(const char *format, ...)
-{
-    va_list args;
-
-    fputs("load: ", stderr);
-    va_start(args, format);
-    vfprintf(stderr, format, args);
-    va_end(args);
-    fputc('\n', stderr);
-    exit(1);
-}
 
 /* CLOCK_MONOTONIC is read without a system call. */
 static uint64_t now_ns(void)
@@ -95,28 +84,29 @@ static uint64_t cpu_us(void)
 /* A request is far smaller than a socket's buffer, and only one is out. */
 static void client_send(struct client *c, struct request *r)
 {
+    int rc;
+
     c->current = r;
     request_renew(r, ++c->id);
     c->sent_ns = now_ns();
-    if (send(c->fd, r->frame.data, r->frame.len, MSG_NOSIGNAL) != (ssize_t)r->frame.len)
-        die("cannot send: %s", strerror(errno));
+    rc = client_stream_send(&c->stream, &r->frame, 0);
+    if (rc != 0)
+        die("cannot send: %s", strerror(rc));
 }
 
 static void client_open(struct load *l, unsigned number)
 {
     struct client *c = &l->clients[number];
-    struct sockaddr_un to = {.sun_family = AF_UNIX};
+    uint64_t deadline_ms = clock_boot_ms() + SILENCE_MS;
     struct epoll_event event = {.events = EPOLLIN, .data.ptr = c};
     uint64_t identity;
-    char group[24];
+    char group[24], *why;
 
-    if (strlen(l->socket) >= sizeof to.sun_path)
-        die("the path of the socket is too long: %s", l->socket);
-    strcpy(to.sun_path, l->socket);
-    c->fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
-    if (c->fd < 0 || connect(c->fd, (const struct sockaddr *)&to, sizeof to) != 0)
-        die("cannot connect to %s: %s", l->socket, strerror(errno));
-    if (epoll_ctl(l->epoll, EPOLL_CTL_ADD, c->fd, &event) != 0)
+    if (client_connect(&l->address, deadline_ms, &c->stream.fd, &why) != 0 ||
+        (l->key != NULL &&
+         client_stream_shake(&c->stream, l->key, "the node", deadline_ms, &why) != 0))
+        die("%s", why);
+    if (epoll_ctl(l->epoll, EPOLL_CTL_ADD, c->stream.fd, &event) != 0)
         die("epoll: %s", strerror(errno));
     if (getrandom(&identity, sizeof identity, 0) != sizeof identity)
         die("getrandom: %s", strerror(errno));
@@ -133,7 +123,7 @@ static void client_close(struct client *c)
     request_release(&c->create);
     request_release(&c->call);
     bytes_release(&c->in);
-    close(c->fd);
+    client_stream_close(&c->stream);
 }
 
 /* ----------------------------------------------------------------- measurement */
@@ -175,16 +165,14 @@ static void called(struct load *l, struct client *c, enum answer answer, uint32_
 
 static void client_readable(struct load *l, struct client *c)
 {
-    uint8_t *room = bytes_reserve(&c->in, READ_ROOM);
-    ssize_t n = recv(c->fd, room, READ_ROOM, MSG_DONTWAIT);
+    int rc = client_stream_receive(&c->stream, &c->in, 0);
     uint32_t code = 0;
     size_t len;
 
-    if (n < 0 && errno == EAGAIN)
+    if (rc == ETIMEDOUT)
         return;
-    if (n <= 0)
-        die("the node closed the connection%s%s", n < 0 ? ": " : "", n < 0 ? strerror(errno) : "");
-    c->in.len += (size_t)n;
+    if (rc != 0)
+        die("the node closed the connection: %s", strerror(rc));
     enum answer answer = answer_read(c->in.data, c->in.len, c->id, &len, &code);
     if (answer == ANSWER_PARTIAL)
         return;
@@ -230,26 +218,47 @@ static void report(const struct load *l)
 static void usage(void) __attribute__((noreturn));
 static void usage(void)
 {
-    fputs("usage: load --socket PATH --clients N --call set|get"
+    fputs("usage: load --socket PATH|--port P [--tls|--key FOLDER] --clients N --call set|get"
           " [--seconds S] [--warmup S] [--bytes B]\n",
           stderr);
     exit(2);
 }
 
+static struct address address_from(bool is_unix, const char *text)
+{
+    struct address a = {.is_unix = is_unix};
+
+    if (strlen(text) >= sizeof a.host)
+        die("the path of the socket is too long: %s", text);
+    snprintf(a.host, sizeof a.host, "%s", is_unix ? text : "127.0.0.1");
+    a.port = is_unix ? 0 : (uint16_t)strtoul(text, NULL, 10);
+    return a;
+}
+
+static struct tls_key *key_new(void)
+{
+    struct tls_key *key;
+
+    if (tls_key_make("load", "bench", &key) != 0)
+        die("cannot make a key");
+    return key;
+}
+
 static void arguments(struct load *l, int argc, char **argv)
 {
-    static const struct option options[] = {{"socket", required_argument, NULL, 's'},
-                                            {"clients", required_argument, NULL, 'n'},
-                                            {"call", required_argument, NULL, 'c'},
-                                            {"seconds", required_argument, NULL, 't'},
-                                            {"warmup", required_argument, NULL, 'w'},
-                                            {"bytes", required_argument, NULL, 'b'},
-                                            {0}};
+    static const struct option options[] = {
+        {"socket", required_argument, NULL, 's'},  {"port", required_argument, NULL, 'p'},
+        {"tls", no_argument, NULL, 'T'},           {"key", required_argument, NULL, 'k'},
+        {"clients", required_argument, NULL, 'n'}, {"call", required_argument, NULL, 'c'},
+        {"seconds", required_argument, NULL, 't'}, {"warmup", required_argument, NULL, 'w'},
+        {"bytes", required_argument, NULL, 'b'},   {0}};
     int option;
 
     while ((option = getopt_long(argc, argv, "", options, NULL)) != -1) {
-        if (option == 's')
-            l->socket = optarg;
+        if (option == 's' || option == 'p')
+            l->address = address_from(option == 's', optarg);
+        else if ((option == 'T' || option == 'k') && l->key == NULL)
+            l->key = option == 'k' ? key_in(optarg) : key_new();
         else if (option == 'n')
             l->client_count = (unsigned)strtoul(optarg, NULL, 10);
         else if (option == 'c' && (strcmp(optarg, "set") == 0 || strcmp(optarg, "get") == 0))
@@ -263,7 +272,7 @@ static void arguments(struct load *l, int argc, char **argv)
         else
             usage();
     }
-    if (l->socket == NULL || l->client_count == 0 || l->client_count > CLIENTS_MAX ||
+    if (l->address.host[0] == '\0' || l->client_count == 0 || l->client_count > CLIENTS_MAX ||
         l->kind == REQUEST_CREATE || l->seconds <= 0 || l->warmup < 0)
         usage();
 }
@@ -290,6 +299,7 @@ int main(int argc, char **argv)
     for (unsigned i = 0; i < l->client_count; i++)
         client_close(&l->clients[i]);
     free(l->clients);
+    tls_key_drop(l->key);
     close(l->epoll);
     free(l);
     return 0;
