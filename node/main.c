@@ -13,10 +13,12 @@
 #include "base/log.h"
 #include "base/text.h"
 #include "base/version.h"
+#include "node/api/limits.h"
 #include "node/daemon.h"
 #include "node/daemon_supervisor.h"
 #include "node/farewell.h"
 #include "node/notify.h"
+#include "resources/run/self.h"
 
 static const char usage[] =
     "usage: holdfastd [--config FILE] [--check | --print] [--foreground]\n"
@@ -81,6 +83,7 @@ static int run(void *data)
     /* Use one heap for all threads. base/heap_copy.h copies only that heap for a forked child, and
      * the child also needs what another thread has read from a snapshot. */
     mallopt(M_ARENA_MAX, 1);
+    self_open_up_to(LIMITS_OPEN_FILES);
     take_threads();
     return daemon_run(data);
 }

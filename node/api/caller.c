@@ -116,8 +116,7 @@ void connection_dismiss(struct connection *c, uint32_t code, const char *why)
 
     if (c->dismissal.why != NULL)
         return;
-    a->follower_count -= c->follows;
-    c->follows = false;
+    follow_end(c);
     c->dismissal = (struct dismissal){code, xstrdup(why), clock_boot_ms() + DISMISS_MS};
     caller_journal(a, &c->caller.author, JOURNAL_REFUSAL, "its open connection", why);
     if (close_if_quiet(c) && !uv_is_active((uv_handle_t *)&a->dismiss_timer))

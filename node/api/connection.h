@@ -3,6 +3,7 @@
 #ifndef HOLDFAST_NODE_API_CONNECTION_H
 #define HOLDFAST_NODE_API_CONNECTION_H
 
+#include "net/rpc_gate.h"
 #include "node/api/journal.h"
 #include "node/api/request.h"
 #include "node/api/seen.h"
@@ -23,7 +24,10 @@ struct connection {
     bool admitted;        /* A call that needs read or full access has been served. */
     struct seen_hint sighting;
     struct dismissal dismissal;
+    enum rpc_rank rank;  /* What limits.c has asked the gate for. */
+    bool is_crowded_out; /* The gate had no room for that rank. */
     struct connection *next, **at;
+    struct connection *prev_follower, *next_follower;
 };
 
 /* server.c: get the connection on which `r` has just arrived. */
@@ -36,6 +40,9 @@ void connection_admit(struct connection *c);
 /* Send no more events. Once the calls under way are answered, or after a second, tell the caller
  * `why`, and close the connection. */
 void connection_dismiss(struct connection *c, uint32_t code, const char *why);
+
+/* follow.c: send no more events to `c`, if it follows them. */
+void follow_end(struct connection *c);
 
 /* dispatch.c: the handlers of all connections; `data` is the struct api. */
 void dispatch_request(struct rpc_conn *conn, struct rpc_request *rpc, const char *method,

@@ -5,6 +5,7 @@
 #include "base/error.h"
 #include "node/api/connection.h"
 #include "node/api/handlers.h"
+#include "node/api/limits.h"
 #include "node/api/private.h"
 #include "node/api/rights.h"
 #include "node/api/table.h"
@@ -48,6 +49,8 @@ static void judge_and_serve(struct connection *c, const struct request *r, bool 
         api_refuse(r, code, fault);
         return;
     }
+    if (limits_refuse_call(r))
+        return;
     if (is_for_clients(r->method))
         connection_admit(c);
     r->method->serve(r);

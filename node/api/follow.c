@@ -1,8 +1,11 @@
 /* events.follow: clients get events on their connection as they happen. */
+#include <utlist.h>
+
 #include "base/log.h"
 #include "net/msgpack.h"
 #include "node/api/connection.h"
 #include "node/api/handlers.h"
+#include "node/api/limits.h"
 #include "node/api/private.h"
 #include "node/api/rights.h"
 #include "node/api/table.h"
@@ -10,16 +13,27 @@
 
 enum { EVENTS_WAITING_MAX = 16 << 20 }; /* Bytes of events that a follower may leave unread. */
 
-static void send_event(const struct connection *c, const struct event *e)
+/* Send `e`. `params` holds its encoding with or without candidates, as `c` wants it, or is empty.
+ */
+static void send_event(const struct connection *c, const struct event *e, struct bytes *params)
 {
-    struct view v = api_view(c->api, replica_cluster(c->api->config.replica));
-    struct bytes params = BYTES_INIT;
-    struct msgpack_sink m;
+    if (params->len == 0) {
+        struct view v = api_view(c->api, replica_cluster(c->api->config.replica));
+        struct msgpack_sink m;
 
-    msgpack_sink_init(&m, &params);
-    view_event(&v, e, c->with_candidates, &m.sink);
-    rpc_notify(c->rpc, "event", &params);
-    bytes_release(&params);
+        msgpack_sink_init(&m, params);
+        view_event(&v, e, c->with_candidates, &m.sink);
+    }
+    rpc_notify(c->rpc, "event", params);
+}
+
+void follow_end(struct connection *c)
+{
+    if (!c->follows)
+        return;
+    c->follows = false;
+    c->api->follower_count--;
+    DL_DELETE2(c->api->followers, c, prev_follower, next_follower);
 }
 
 /* Send the events since `since` at once, all later ones when they happen. */
@@ -31,6 +45,8 @@ void serve_follow(const struct request *r)
     struct bytes result = BYTES_INIT;
     struct msgpack_sink m;
 
+    if (limits_refuse_follower(r))
+        return;
     loop_gap_note(r->api->config.gap, r->method->name);
     value_get_uint(r->params, "since", &since);
     c->with_candidates = false;
@@ -38,13 +54,17 @@ void serve_follow(const struct request *r)
     msgpack_sink_init(&m, &result);
     sink_map(&m.sink, 0);
     rpc_reply(r->rpc, &result);
-    bytes_release(&result);
-    for (unsigned i = 0; i < cluster_event_count(cluster); i++)
+    for (unsigned i = 0; i < cluster_event_count(cluster); i++) {
+        bytes_clear(&result);
         if (cluster_event(cluster, i)->index > since)
-            send_event(c, cluster_event(cluster, i));
-    if (!c->follows)
-        r->api->follower_count++;
+            send_event(c, cluster_event(cluster, i), &result);
+    }
+    bytes_release(&result);
+    if (c->follows)
+        return;
     c->follows = true;
+    r->api->follower_count++;
+    DL_APPEND2(r->api->followers, c, prev_follower, next_follower);
 }
 
 /* Disconnect a client that leaves too many events unread, and return true. Disconnecting limits the
@@ -58,8 +78,7 @@ static bool drop_if_behind(struct connection *c)
         return false;
     log_warn("api", "%s follows events and does not read them: %zu bytes wait; disconnected",
              c->caller.address, waiting);
-    c->follows = false;
-    c->api->follower_count--;
+    follow_end(c);
     rpc_close(c->rpc);
     return true;
 }
@@ -74,9 +93,18 @@ void api_on_command(struct api *a)
     rights_review(a); /* Before the events: a caller does not get those of its own removal. */
     if (a->follower_count == 0)
         return;
-    for (struct connection *c = count > 0 ? a->connections : NULL; c != NULL; c = c->next)
-        for (unsigned i = 0; c->follows && !drop_if_behind(c) && i < count; i++)
-            send_event(c, cluster_change(cluster, i));
+    for (unsigned i = 0; i < count; i++) {
+        struct bytes params[2] = {BYTES_INIT, BYTES_INIT}; /* Encoded once for all followers. */
+        struct connection *c, *next;
+
+        for (c = a->followers; c != NULL; c = next) {
+            next = c->next_follower;
+            if (!drop_if_behind(c))
+                send_event(c, cluster_change(cluster, i), &params[c->with_candidates]);
+        }
+        bytes_release(&params[0]);
+        bytes_release(&params[1]);
+    }
 }
 
 void api_on_restored(struct api *a)

@@ -99,8 +99,6 @@ void serve_past(const struct request *r)
     q->at = at;
     q->detail = detail;
     q->limit = cluster_index(replica_cluster(r->api->config.replica));
-    if (uv_queue_work(r->api->config.loop, &q->work, on_work, on_work_done) != 0) {
-        rpc_reply_error(r->rpc, ERROR_NOT_ENOUGH_MEMORY, "no thread can be started");
-        free(q);
-    }
+    work_queue_add(&r->api->histories, r->api->config.loop, r->rpc, &q->work, on_work,
+                   on_work_done);
 }

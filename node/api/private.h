@@ -11,6 +11,7 @@
 #include "node/api/second_look.h"
 #include "node/api/seen.h"
 #include "node/api/views.h"
+#include "node/api/work_queue.h"
 #include "node/loop_gap.h"
 
 enum {
@@ -37,11 +38,13 @@ struct api {
     struct api_config config;
     struct consensus *consensus; /* NULL until api_start(). */
     struct rpc_server *unix_server, *tcp_server, *reached_server;
-    struct connection *connections;
+    struct connection *connections, *followers;
     unsigned follower_count;                      /* Connections that follow events. */
     struct lent_client to_lend[LENT_CLIENTS_MAX]; /* Not lent at the moment. */
     unsigned to_lend_count;
     struct lists lists;
+    struct rpc_gate *gate;
+    struct work_queue histories, outputs; /* Calls of past.c and of resource_logs.c. */
     struct journal *journal;
     struct seen seen;
     struct second_look second_look;

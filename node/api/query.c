@@ -9,6 +9,7 @@
 #include "consensus/consensus.h"
 #include "net/msgpack.h"
 #include "node/api/handlers.h"
+#include "node/api/limits.h"
 #include "node/api/private.h"
 #include "node/api/query.h"
 #include "node/api/rights.h"
@@ -32,6 +33,7 @@ struct query {
     bool candidates; /* Placement events come with their candidates. */
     char kind[16];   /* Kind of object that `name` names; "": any. */
     struct list_wish list;
+    uint32_t read_code; /* How its barrier has ended. */
 };
 
 uint32_t answer_status(const struct query *q, const struct view *v, struct sink *s)
@@ -243,14 +245,24 @@ static void query_finish(uint32_t code, void *data)
     free(q);
 }
 
-static void query_caught_up(uint32_t code, void *data)
+static void query_resume(void *data)
 {
     struct query *q = data;
 
     if (rights_refuse_now(q->api, q->request, q->method))
         free(q);
     else
-        query_finish(code, q);
+        query_finish(q->read_code, q);
+}
+
+/* One barrier may end for thousands of queries. Each is answered in the time of its caller; the
+ * state can only be newer by then. */
+static void query_caught_up(uint32_t code, void *data)
+{
+    struct query *q = data;
+
+    q->read_code = code;
+    limits_defer(q->request, query_resume, q);
 }
 
 /* Make a query from the call's parameters. */

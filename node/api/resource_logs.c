@@ -148,7 +148,7 @@ static void on_work_done(uv_work_t *work, int status)
     reading_free(r);
 }
 
-static void read_here(const struct api *a, struct rpc_request *request, const struct wish *w,
+static void read_here(struct api *a, struct rpc_request *request, const struct wish *w,
                       const struct elsewhere *elsewhere)
 {
     const struct resource *of =
@@ -164,10 +164,7 @@ static void read_here(const struct api *a, struct rpc_request *request, const st
     r->dir = a->config.file->data_dir;
     if (of != NULL)
         secrets_visit_resource(replica_cluster(a->config.replica), of, note_secret, &r->set);
-    if (uv_queue_work(a->config.loop, &r->work, on_work, on_work_done) == 0)
-        return;
-    rpc_reply_error(request, ERROR_NOT_ENOUGH_MEMORY, "no thread can be started");
-    reading_free(r);
+    work_queue_add(&a->outputs, a->config.loop, request, &r->work, on_work, on_work_done);
 }
 
 void serve_output(const struct request *r)
@@ -301,7 +298,7 @@ static struct elsewhere find_elsewhere(struct cluster *c, const struct resource 
  * resource yet, but the node can find its own logs by the resource's name. */
 static void serve_unread(const struct request *request, const struct wish *w)
 {
-    const struct api *a = request->api;
+    struct api *a = request->api;
     const char *node = a->config.file->node;
 
     value_get_str(request->params, "node", NAME_BYTES_MAX, &node);
@@ -316,7 +313,7 @@ static void serve_unread(const struct request *request, const struct wish *w)
  * looked at the resource. */
 void serve_logs(const struct request *request)
 {
-    const struct api *a = request->api;
+    struct api *a = request->api;
     const struct value *params = request->params;
     struct cluster *c = replica_cluster(a->config.replica);
     struct wish w = wish_read(params);

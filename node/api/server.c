@@ -13,6 +13,7 @@
 #include "consensus/consensus.h"
 #include "node/api/connection.h"
 #include "node/api/handlers.h"
+#include "node/api/limits.h"
 #include "node/api/private.h"
 #include "node/config.h"
 #include "node/keyring.h"
@@ -85,8 +86,7 @@ static void connection_end(struct connection *c)
     *c->at = c->next;
     if (c->next != NULL)
         c->next->at = c->at;
-    if (c->follows)
-        c->api->follower_count--;
+    follow_end(c);
     free(c->dismissal.why);
     free(c);
 }
@@ -190,6 +190,7 @@ uint32_t api_open(const struct api_config *config, struct api **ret, char **ret_
         code = listen_on(a, config->reached, &a->reached_server, ret_why);
     if (code != 0)
         goto failed;
+    limits_open(a);
     lists_open(a);
     a->journal = journal_open(config->loop);
     a->seen.complete_ms = clock_boot_ms();
@@ -220,6 +221,7 @@ void api_close(struct api *a)
     rpc_server_close(a->tcp_server);
     if (a->reached_server != NULL)
         rpc_server_close(a->reached_server);
+    limits_close(a);
 }
 
 void api_free(struct api *a)

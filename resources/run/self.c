@@ -3,6 +3,7 @@
 #include <fcntl.h>
 #include <linux/close_range.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/prctl.h>
 #include <sys/resource.h>
@@ -11,6 +12,8 @@
 /* Almost the lowest oom_score_adj: at -1000 the monitor would never be killed, and a monitor that
  * takes all memory would bring down the machine. */
 enum { SPARED = -999 };
+
+static const char files_before_variable[] = "HOLDFAST_OPEN_FILES_BEFORE";
 
 static char *arguments; /* Memory of the arguments that the kernel shows; NULL: not known. */
 static size_t arguments_len;
@@ -85,13 +88,30 @@ void self_spare_no_more(void)
 
 void self_open_many(void)
 {
+    const char *told = getenv(files_before_variable);
     struct rlimit before, most;
 
     if (getrlimit(RLIMIT_NOFILE, &before) != 0)
         return;
+    if (told != NULL)
+        before.rlim_cur = strtoul(told, NULL, 10);
+    unsetenv(files_before_variable);
     most = (struct rlimit){.rlim_cur = before.rlim_max, .rlim_max = before.rlim_max};
     if (setrlimit(RLIMIT_NOFILE, &most) == 0)
         files_before = before;
+}
+
+void self_open_up_to(unsigned count)
+{
+    struct rlimit limit;
+    char before[24];
+
+    if (getrlimit(RLIMIT_NOFILE, &limit) != 0 || limit.rlim_cur >= count)
+        return;
+    snprintf(before, sizeof before, "%lu", (unsigned long)limit.rlim_cur);
+    limit.rlim_cur = limit.rlim_max < count ? limit.rlim_max : count;
+    if (setrlimit(RLIMIT_NOFILE, &limit) == 0)
+        setenv(files_before_variable, before, 1);
 }
 
 void self_open_many_no_more(void)

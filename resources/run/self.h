@@ -25,6 +25,9 @@ void self_spare_no_more(void);
 /* Let this process, and those that it forks, open as many files as the hard limit allows. The
  * monitor holds one for each service. */
 void self_open_many(void);
+/* Let the daemon open `count` files, or as many as the hard limit allows. The former limit goes to
+ * the monitor in the environment, for the services. Call it before there are threads. */
+void self_open_up_to(unsigned count);
 /* Undo self_open_many(), for a service: between fork() and exec(). Programs that use select() need
  * the usual low limit. */
 void self_open_many_no_more(void);

@@ -1,0 +1,30 @@
+/* node/api/limits.h without limits: simulated work takes no time, and connections no room. */
+#include "node/api/limits.h"
+
+void limits_open(struct api *a)
+{
+    (void)a;
+}
+
+void limits_close(struct api *a)
+{
+    (void)a;
+}
+
+bool limits_refuse_call(const struct request *r)
+{
+    (void)r;
+    return false;
+}
+
+bool limits_refuse_follower(const struct request *r)
+{
+    (void)r;
+    return false;
+}
+
+void limits_defer(struct rpc_request *r, void (*work)(void *data), void *data)
+{
+    (void)r;
+    work(data);
+}
