@@ -234,6 +234,16 @@ static void hear_hello(const struct request *r)
         pulse_on_election_ms(a->config.pulse, c->node_id, election_ms);
 }
 
+/* Returns whether the caller has the key of the node that it says it is. */
+static bool has_key_of_its_id(const struct request *r)
+{
+    const struct tls_peer *peer = r->caller->tls;
+    uint32_t id = 0;
+
+    value_get_u32(r->params, "id", &id);
+    return peer != NULL && id != 0 && keyring_node_of(r->api->config.keyring, &peer->key) == id;
+}
+
 void serve_hello(const struct request *r)
 {
     const struct api *a = r->api;
@@ -241,7 +251,7 @@ void serve_hello(const struct request *r)
     struct msgpack_sink m;
     const char *fault = stranger_fault(r->api, r->params);
     bool is_stranger = fault != NULL;
-    bool proved = !keyring_is_secured(a->config.keyring);
+    bool proved = !keyring_is_secured(a->config.keyring) || (is_stranger && has_key_of_its_id(r));
     uint32_t code = is_stranger ? ERROR_ACCESS_DENIED : hello_fault(r, &fault, &proved);
 
     if (code != 0 && !proved) {
