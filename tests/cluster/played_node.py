@@ -2,6 +2,7 @@
 
 import contextlib
 import socket
+import ssl
 import threading
 
 import msgpack
@@ -14,6 +15,10 @@ class PlayedNode:
     def __init__(self, cluster, node, answer):
         self.id = int(node[1:])
         self.disk = (cluster.dir / node / "identity").read_text().strip()
+        self.tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)  # With the key of the real node.
+        self.tls.load_cert_chain(cluster.dir / node / "keys/cert.pem",
+                                 cluster.dir / node / "keys/key.pem")
+        self.tls.num_tickets = 0
         self.answer = answer
         self.stages = []
         self.connections = []
@@ -39,6 +44,8 @@ class PlayedNode:
         with contextlib.suppress(OSError):
             while True:
                 connection, _ = self.server.accept()
+                connection = self.tls.wrap_socket(connection, server_side=True,
+                                                  do_handshake_on_connect=False)
                 thread = threading.Thread(target=self.serve, args=(connection,))
                 self.connections.append((connection, thread))
                 thread.start()

@@ -13,7 +13,7 @@ from harness import (IO_PENDING, ROOMY_LEASE_MS, Broken, Client, Cluster, Refuse
 
 @pytest.fixture(scope="module")
 def cluster():
-    with Cluster(lease_ms=ROOMY_LEASE_MS) as c:
+    with Cluster(lease_ms=ROOMY_LEASE_MS, secured=False) as c:
         client = Client(c)
         assert client.change("group.create", name="g") == 0
         assert client.change("resource.create", name="r", group="g", type="dummy",

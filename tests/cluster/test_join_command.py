@@ -62,7 +62,8 @@ def words_for(cluster, name):
 
 def add(cluster, name, *more):
     (cluster.dir / name).mkdir(exist_ok=True)
-    done = join(cluster, seed(cluster), *words_for(cluster, name), "--wait", *more)
+    where = cluster.invite("node", name) if cluster.secured else seed(cluster)
+    done = join(cluster, where, *words_for(cluster, name), "--wait", *more)
     adopt(cluster, name)
     cluster.names.append(name)
     return done

@@ -9,6 +9,8 @@ import signal
 import struct
 import subprocess
 
+import pytest
+
 from harness import BIN, Broken, Client, Cluster, Refused, Rpc, ask_all, copy_in_use, wait_for
 from played_node import PlayedNode
 from ports import free_port
@@ -198,11 +200,12 @@ def test_a_backup_that_was_copied_over_the_folder_is_noticed():
             assert "restored from a backup" in n3.stderr.read()
 
 
-def test_an_emptied_folder_is_refused():
-    with Cluster() as c:
+@pytest.mark.parametrize("secured, words", [(False, "emptied"), (True, "with another key")])
+def test_an_emptied_folder_is_refused(secured, words):
+    with Cluster(secured=secured) as c:
         lose_by_setting_back(c, None)
         with started(c.dir / "n3" / "holdfast.conf") as n3:
-            assert_refused(c, n3, "emptied")
+            assert_refused(c, n3, words)
         assert_kept(c)
 
 
@@ -313,7 +316,7 @@ def test_a_copy_that_waits_for_one_who_is_gone_does_not_forbid_to_recover():
 
 
 def test_one_that_dies_before_it_answers_is_not_waited_for():
-    with Cluster(secured=False) as c:
+    with Cluster() as c:
         c.script("kill", "n3")
         c.script("kill", "n2")
         with PlayedNode(c, "n3", lambda stage, params: None) as n3:
@@ -325,7 +328,7 @@ def test_one_that_dies_before_it_answers_is_not_waited_for():
 
 def test_a_machine_that_was_set_back_while_it_ran_ends():
     """With its memory: only the others know that its log was longer."""
-    with Cluster(secured=False) as c:
+    with Cluster() as c:
         c.script("kill", "n3")
         told = {"your_term": 1, "your_index": 1}
         with PlayedNode(c, "n3", lambda stage, params: told) as n3:
@@ -363,7 +366,7 @@ def meet(cluster, node, stranger):
 
 def test_a_node_that_has_seen_many_come_and_go_starts_again():
     """Each that joins has a new id, and there is a place for 128 marks."""
-    with Cluster() as c:
+    with Cluster(secured=False) as c:
         acknowledge(c, "kept")
         for stranger in range(100, 300):
             meet(c, "n1", stranger)

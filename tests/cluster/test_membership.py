@@ -339,7 +339,7 @@ def groups(cluster, node):
 
 def test_the_same_nodes_found_two_clusters_that_never_mix():
     """n3 has never run when n2 loses its data, and n1 alone knows the first cluster."""
-    with Cluster(3, profile="fast") as c:
+    with Cluster(3, profile="fast", secured=False) as c:
         c.script("kill")
         for folder in c.names:
             empty(c, folder)

@@ -194,7 +194,7 @@ def test_three_of_five_are_gone_and_one_goes_on():
         start_is_refused(c, lost[0])
 
         # It grows again: by one that comes back empty, and by new ones.
-        replace(c, other)
+        replace(c, other, c.invite("node", other, at=here))
         join_empty(c, "n6", here)
         c.names = [here, other, "n6"]
         wait_for(lambda: voters(c, here) == sorted(c.names), describe=lambda: voters(c, here))

@@ -62,7 +62,7 @@ class Tls:
 
     @classmethod
     def of_key(cls, folder: Path, trusted: Callable[[], Container[str]] | None = None) -> "Tls":
-        """With key.pem and cert.pem of `folder`: a login, or a node's DATA/identity."""
+        """With key.pem and cert.pem of `folder`: a login, or a node's DATA/keys."""
         return cls(pathlib.Path(folder) / "key.pem", pathlib.Path(folder) / "cert.pem", trusted)
 
     @classmethod
