@@ -141,7 +141,7 @@ struct invitation {
     struct invitation_secrets secrets;
     uint64_t until_ms;     /* On the clock of cluster_call_ms(). */
     struct key_id used_by; /* Only this key may use it again: its answer may have been lost. */
-    struct author by;      /* Its maker. The invitation goes when the maker loses full access. */
+    struct author by;      /* The maker. The invitation goes when the maker loses full access. */
 };
 
 /* Used and expired invitations are kept for a while, so that a refusal can say which it is. */

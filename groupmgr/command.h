@@ -170,7 +170,7 @@ struct command {
     /* Last stamp at which a client's call may be applied. It is CALL_MS_MAX later than a stamp that
      * the cluster had reached before the call was sent. 0: no limit (before CALL_UNTIL_LEVEL). */
     uint64_t until_ms;
-    struct author by; /* Who made the call. Leave it zero below ACCESS_LEVEL: see level.h. */
+    struct author by; /* The call's author. Leave it zero below ACCESS_LEVEL: see level.h. */
     const char *name; /* Of the group, resource, node or device that a client names; of the
                        * cluster; NODE_UP, NODE_JOIN: of the node. */
     union {

@@ -289,7 +289,7 @@ enum command_kind {
     COMMAND_GROUP_RENAME, /* Needs RENAME_LEVEL. */
     COMMAND_RESOURCE_RENAME,
     COMMAND_NODE_TYPES, /* The resource types that a node has. Needs TYPES_LEVEL. */
-    /* These six need ACCESS_LEVEL. */
+    /* The next six kinds need ACCESS_LEVEL. */
     COMMAND_ACCESS_SET,
     COMMAND_INVITATION_CREATE,
     COMMAND_INVITATION_REVOKE,

@@ -1,10 +1,10 @@
-/* What an author may do, under which name it is shown, and how a refusal is put to it. */
+/* The rights of an author, the name under which it is shown, and the words of a refusal. */
 #include <stdio.h>
 #include <string.h>
 
 #include "groupmgr/state/access_list.h"
 
-/* What all entries that match an author say together. */
+/* The sum of all entries that match an author. */
 struct standing {
     enum access granted;
     const struct access_entry *denial; /* The first one; NULL: none. */

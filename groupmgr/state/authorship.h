@@ -1,4 +1,4 @@
-/* Who did it: the records that events, operations, groups and nodes point to (struct authorship in
+/* Authors: the records that events, operations, groups and nodes point to (struct authorship in
  * objects.h). Private to groupmgr.
  *
  * One command can make 70,000 events, and operations are copied and dropped in many places. So the

@@ -151,7 +151,7 @@ struct event_log {
 
 enum { KEYED_NODES_MAX = 2 * NODES_MAX }; /* Members, and founders that have never been up. */
 
-/* Who may do what: access_list.h. */
+/* Rights, keys and invitations: access_list.h. */
 struct access_lists {
     bool secured;
     bool opened;                  /* cluster_was_opened(). */
