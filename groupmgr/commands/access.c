@@ -150,9 +150,8 @@ static uint32_t node_keys_check(const struct cluster *c, const struct command *c
         return refuse(reply, ERROR_INVALID_PARAMETER, "node 0");
     if (node_is_gone(c, id))
         return refuse(reply, ERROR_CLUSTER_NODE_NOT_MEMBER, "node %u was evicted", id);
-    if (cmd->node_keys.only_if &&
-        memcmp((had != NULL ? had : &(struct node_keys){0})->keys, cmd->node_keys.were,
-               sizeof had->keys) != 0)
+    if (cmd->node_keys.only_if && memcmp((had != NULL ? had : &(struct node_keys){0})->keys,
+                                         cmd->node_keys.were, sizeof had->keys) != 0)
         return refuse(reply, ERROR_INVALID_STATE, "the keys of node %u have changed since", id);
     code = key_check(c, &cmd->by, &keys[0], id, NULL, reply);
     if (code == 0 && !key_id_is_none(&keys[1]))
