@@ -46,6 +46,8 @@ static bool asks_default_socket(const struct cli *cli)
 
 static const char *advice_if_unreached(const struct cli *cli, uint32_t code)
 {
+    if (code == ERROR_ACCESS_DENIED && !cli->addresses.items[0].is_unix)
+        return ""; /* A login has refused the node, and its message has the remedy. */
     if (code != RPC_S_SERVER_UNAVAILABLE && code != RPC_S_CALL_FAILED)
         return NULL;
     if (!asks_default_socket(cli) || cli->login.folder[0] != '\0')
@@ -83,6 +85,9 @@ static const char *advice_if_refused(struct cli *cli, const struct call_outcome 
         if (c->verb == NULL || (strcmp(c->noun, "resource") == 0 && c->rest == REST_SETTINGS))
             return NULL;
         return arena_printf(a, "holdfast %s %s --help", c->noun, c->verb);
+    case ERROR_ACCESS_DENIED:
+        /* The general advice is to be root. That helps only on a Unix socket. */
+        return cli->addresses.items[0].is_unix ? NULL : "";
     case ERROR_INVALID_STATE:
         /* The general advice is to wait until the state is no longer Pending. That fits only groups
          * and resources, and it does not fit a cancel, which needs the state Pending. */
