@@ -9,8 +9,6 @@ import signal
 import struct
 import subprocess
 
-import pytest
-
 from harness import BIN, Broken, Client, Cluster, Refused, Rpc, ask_all, copy_in_use, wait_for
 from played_node import PlayedNode
 from ports import free_port
@@ -200,12 +198,12 @@ def test_a_backup_that_was_copied_over_the_folder_is_noticed():
             assert "restored from a backup" in n3.stderr.read()
 
 
-@pytest.mark.parametrize("secured, words", [(False, "emptied"), (True, "with another key")])
-def test_an_emptied_folder_is_refused(secured, words):
-    with Cluster(secured=secured) as c:
+def test_an_emptied_folder_is_refused():
+    """In a secured cluster the key has gone with it: tests/security/test_founding.py."""
+    with Cluster(secured=False) as c:
         lose_by_setting_back(c, None)
         with started(c.dir / "n3" / "holdfast.conf") as n3:
-            assert_refused(c, n3, words)
+            assert_refused(c, n3, "emptied")
         assert_kept(c)
 
 

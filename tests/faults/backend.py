@@ -379,7 +379,7 @@ class Backend(abc.ABC):
             raise Impossible(f"{what} needs a secured cluster, and this one is open")
 
     def rekey(self, nodes):
-        """Have each begin to change its key. It ends when all members have heard of it."""
+        """Have each show a new key."""
         nodes = self.check(nodes)
         self.check_secured("a change of keys")
         for node in nodes:

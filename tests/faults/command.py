@@ -252,7 +252,7 @@ def do_rekey(c, words, _):
     nodes, = arguments(words, 1, 1, "rekey NODES")
     nodes = nodes_of(c, nodes)
     c.rekey(nodes)
-    say(f"{told.one_or_more(nodes, 'has', 'have')} begun a change of key")
+    say(f"{told.one_or_more(nodes, 'has', 'have')} a new key")
 
 
 def do_settings(c, words, _):

@@ -57,11 +57,12 @@ def invite(cluster: Any, nodes: list[str], kind: str, name: str, *options: str) 
 
 
 def rekey(cluster: Any, node: str) -> None:
+    """Returns when the node shows a new key; the old one goes later."""
     try:
         ask(cluster.socket(node), "node.rekey", TRY_SECONDS, name=node,
             timeout_ms=TRY_SECONDS * 500)
     except (Broken, Refused) as e:
-        raise FaultError(f"{node} does not begin to change its key: {e}") from e
+        raise FaultError(f"{node} has not changed its key in time: {e}") from e
 
 
 class NodeKeys:
