@@ -28,7 +28,7 @@ MASK = "********"
 NUMBER = 918273645  # A secret of digits, which the command sends as a number.
 VALUE_BYTES_MAX = 32768
 IS_ROOT = os.geteuid() == 0
-OTHER = "nobody"  # The other local user.
+OTHER = "bin"  # The other local user. Not "nobody", who cannot be granted access.
 SERVICE = "daemon" if IS_ROOT else pwd.getpwuid(os.geteuid()).pw_name
 
 AGENT = """#!/bin/sh
@@ -387,6 +387,7 @@ def test_another_user_finds_none_in_files_or_processes(site):
 
 @pytest.mark.skipif(not IS_ROOT, reason="only root can be another user")
 def test_a_reader_gets_no_digest_to_try_guesses_on(site):
+    site.call("access.grant", name=f"uid:{pwd.getpwnam(OTHER).pw_uid}", access="read")
     program = shutil.copy(BIN / "holdfast", site.folder)
     env = {"HOLDFAST_SOCKET": str(site.cluster.socket("n1"))}
     assert MASK.encode() in as_user(OTHER, program, "--json", "resource", "list", env=env).stdout
