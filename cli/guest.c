@@ -82,11 +82,11 @@ int visit_take_token(struct visit *v, const struct token *token)
 
 /* --------------------------------------------------------------------- calling */
 
-/* What came of asking one member. */
+/* The outcome of asking one member. */
 struct attempt {
     uint32_t code;
     const char *why;
-    bool is_proved; /* The other end has proved that it is a member, and the call was sent. */
+    bool is_proved; /* The member has proved itself, and the call was sent. */
 };
 
 static struct attempt ask(struct visit *v, const struct call *call, struct arena *a,

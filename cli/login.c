@@ -46,7 +46,7 @@ static int read_identity(struct visit *v, const struct value **ret)
     struct call call;
 
     for (unsigned i = 0; i < TRIES && code != 0; i++) {
-        call_init(&call, "user.join", false); /* The same key may repeat this. */
+        call_init(&call, "user.join", false); /* This call may be repeated with one key. */
         int status = visit_call(v, &call, a, ret);
         if (status != CLI_DONE)
             return status;
@@ -158,7 +158,7 @@ int run_logout(struct cli *cli)
 
     if (l != NULL && !l->has_authority)
         return remove_login(cli, l);
-    if (l != NULL) /* That key cannot be made anew. */
+    if (l != NULL) /* An authority's key cannot be made anew. */
         cli_report(cli, "logout", ERROR_NOT_SUPPORTED,
                    arena_printf(a, "the key in %s is from an authority, and stays", l->folder),
                    "move that folder away");

@@ -70,7 +70,7 @@ enum proof_kind {
     PROOF_AUTHORITY, /* {authority: true}: the handshake is the proof (tls_peer.subject). */
 };
 
-/* What a guest has to show. */
+/* The token, secret or certificate that a guest has. */
 struct credential {
     enum proof_kind kind;
     struct proof_keys keys; /* Of PROOF_TOKEN and PROOF_SECRET. */
@@ -86,7 +86,7 @@ const char *proof_refuse_member(const struct credential *c, const struct tls_pee
 /* Write the PROOF_PAIRS pairs that each later call of the guest has among its parameters. */
 void proof_sink_pairs(const struct credential *c, const struct tls_peer *member, struct sink *s);
 
-/* What a caller claims. */
+/* A caller's claim, not yet checked. */
 struct proof_claim {
     enum proof_kind kind;
     uint8_t id[PROOF_ID_BYTES];

@@ -1,4 +1,4 @@
-/* What this node shows to the others while they do not know its key: the founders' secret, a
+/* The credential of this node, for nodes that do not know its key: the founders' secret, a
  * certificate of the authority, or a token. All functions block. */
 #ifndef HOLDFAST_NODE_CREDENTIAL_H
 #define HOLDFAST_NODE_CREDENTIAL_H

@@ -54,7 +54,7 @@ struct joined {
     unsigned count; /* 0: this node did not join. */
 };
 
-/* What this node has to show, and where it notes the keys of the others. Borrowed. */
+/* This node's credential, and the keyring for the keys of the others. Borrowed. */
 struct own_keys {
     const struct credential *credential; /* Of the configuration file. */
     struct keyring *keyring;

@@ -29,7 +29,7 @@ struct asking {
     const char *disk;
     struct keyring *keyring;
     struct credential credential;
-    char why[400]; /* What the last member, or the network, said. */
+    char why[400]; /* The last words of a member, or of the network. */
 };
 
 /* `member` is the other end of a guest's connection; NULL on a plain one. */

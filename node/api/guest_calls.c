@@ -1,4 +1,4 @@
-/* What guests may ask for once a member has proved itself (guest.h), except peer.join (join.c). */
+/* The calls of guests once a member has proved itself (guest.h), except peer.join (join.c). */
 #include "base/error.h"
 #include "consensus/founders.h"
 #include "net/msgpack.h"

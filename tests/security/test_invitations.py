@@ -91,8 +91,8 @@ def test_a_daemon_without_a_token_waits_for_one(s):
     # A node that has lost its folder needs a new token.
     s.kill("n4")
     shutil.rmtree(s.dir / "n4")
-    assert "`holdfast node invite n4`" in refused(s, "node", "join", "--replace", "--config",
-                                                 s.config("n4"))
+    said = refused(s, "node", "join", "--replace", "--config", s.config("n4"))
+    assert "`holdfast node invite n4`" in said
     command = s.ask("n2", "node", "invite", "n4")["next"].split()
     assert "--replace" in command
     s.run(*command[1:], "--config", s.config("n4"))
