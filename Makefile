@@ -482,7 +482,7 @@ bench:
 # tests/sim puts in the place of libuv, sockets, disk and clocks.
 SIM_PRODUCT := $(filter-out base/memory.c base/clock.c base/log.c base/reset_mark.c base/dying_mark.c base/forked.c base/heap_copy.c base/aside.c base/log_file.c base/log_line.c base/log_writer.c,$(wildcard base/*.c)) \
     $(call sources,groupmgr) net/msgpack.c net/msgpack_scan.c net/address.c net/voucher.c \
-    $(addprefix net/,guest.c proof.c proof_file.c proof_params.c token.c) \
+    $(addprefix net/,guest.c proof.c proof_params.c token.c) \
     $(filter-out %/acked.c %/aio.c %/disk_check.c %/segments.c %/room.c %/lent_socket.c %/heap.c %/history.c,$(wildcard consensus/*.c)) \
     $(filter-out $(addprefix node/,main.c config.c config_keys.c mark_store.c notify.c hangup.c daemon_supervisor.c own_id.c farewell.c peers_file.c peer_ids.c container.c doubt.c loop_gap.c aio_room.c machine_id.c own_name.c installed.c driver_query.c api/resource_logs.c api/limits.c log_keeper.c),$(call sources,node)) \
     $(addprefix resources/,fence_metadata.c monitor_link.c monitor_orders.c monitor_protocol.c) $(TYPES_DATA) \
@@ -491,7 +491,8 @@ SIM_PRODUCT := $(filter-out base/memory.c base/clock.c base/log.c base/reset_mar
 SIM_PRODUCT := $(filter-out node/small_file.c,$(SIM_PRODUCT)) node/own_id.c
 SIM_OBJECTS := $(patsubst %.c,$(BUILD)/sim/%.o,$(SIM_PRODUCT)) \
     $(patsubst %.c,$(BUILD)/%.o,$(wildcard tests/sim/*.c))
-SIM_WRAPPED := cluster_apply consensus_open guard_open guard_close transport_open transport_send lease_set data_dir_condemn
+SIM_WRAPPED := relay_serve_propose pulse_on_renewal marks_on_reached \
+    cluster_apply consensus_open guard_open guard_close transport_open transport_send lease_set data_dir_condemn
 comma := ,
 # Limits that a real cluster reaches after minutes, or with thousands of clients.
 SIM_NAMES := $(BUILD)/sim/include/groupmgr/names.h

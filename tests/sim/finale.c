@@ -8,6 +8,7 @@
 #include "base/error.h"
 #include "net/msgpack.h"
 #include "node/daemon.h"
+#include "tests/sim/keys.h"
 #include "tests/sim/disk.h"
 #include "tests/sim/member.h"
 #include "tests/sim/schedule.h"
@@ -127,7 +128,8 @@ static const char *unrest(void)
         return "the functional level is not raised";
     if (!clients_idle())
         return "a call is not answered";
-    return unrest_of(copy_of(boss));
+    const char *keys = oracle_keys_unrest(copy_of(boss));
+    return keys != NULL ? keys : unrest_of(copy_of(boss));
 }
 
 /* Who switches it on now would only see it switched off again. */

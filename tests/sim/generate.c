@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "groupmgr/groupmgr.h"
+#include "tests/sim/keys.h"
 #include "tests/sim/schedule.h"
 
 /* ---------------------------------------------------------------- features
@@ -26,6 +27,7 @@ enum feature {
     FEATURE_OUTCOMES,
     FEATURE_TYPED,
     FEATURE_WIRED,
+    FEATURE_KEYED,
     FEATURES
 };
 
@@ -42,6 +44,7 @@ static struct {
     [FEATURE_KILLS] = {"kills", 250, true},         [FEATURE_BACKLOG] = {"backlog", 100, true},
     [FEATURE_MOMENTS] = {"moments", 150, true},     [FEATURE_SILENT] = {"silent", 80, true},
     [FEATURE_TYPED] = {"typed", 300, true},         [FEATURE_WIRED] = {"wired", 500, true},
+    [FEATURE_KEYED] = {"keyed", 400, true},
 };
 
 bool feature_switch_on(const char *name)
@@ -146,6 +149,11 @@ void profile_choose(struct profile *s, uint64_t seed)
     s->backlog_us = has_feature(seed, FEATURE_BACKLOG) ? backlog_us_choose(seed) : 0;
     s->stays = has_feature(seed, FEATURE_OUTCOMES) ? (unsigned)rng_range(&r, 50, 700) : 0;
     s->ends = has_feature(seed, FEATURE_OUTCOMES) ? (unsigned)rng_range(&r, 0, 200) : 0;
+    s->keyed = KEYED_NOT;
+    if (has_feature(seed, FEATURE_KEYED)) {
+        s->keyed = s->level >= ACCESS_LEVEL && rng_chance(&r, 500) ? KEYED_FROM_BIRTH : KEYED_LATER;
+        s->wired = 1; /* Letters come without a connection, and so without a key. */
+    }
 }
 
 static unsigned some_node(struct rng *r, const struct profile *s)
@@ -730,6 +738,29 @@ static void plan_access(struct schedule *to, uint64_t seed, struct model *m, uin
         workload_access_call(m, &r, to, at);
 }
 
+/* The cluster is secured, now and then opened again, and nodes change their keys, some just before
+ * their daemons die. */
+static void plan_keys(struct schedule *to, uint64_t seed, const struct profile *s, uint64_t at)
+{
+    struct rng r;
+
+    rng_seed(&r, seed, 60);
+    if (s->keyed == KEYED_NOT)
+        return;
+    bool opens = rng_chance(&r, 300);
+    for (uint64_t t = at; t < DURATION_MS; t += rng_range(&r, 1, 8000))
+        schedule_add(to, t, "secure n%u %s", some_node(&r, s),
+                     opens && rng_chance(&r, 300) ? "off" : "on");
+    uint64_t gap = rng_range(&r, 2000, 15000);
+    for (; at < DURATION_MS; at += rng_range(&r, 1, gap)) {
+        unsigned n = some_node(&r, s);
+
+        schedule_add(to, at, "rekey n%u", n);
+        if (rng_chance(&r, 200))
+            schedule_add(to, later(&r, at, 1, 300), "kill-daemon n%u", n);
+    }
+}
+
 void schedule_generate(struct schedule *to, uint64_t seed, const struct profile *s)
 {
     struct rng calls, trouble;
@@ -768,5 +799,6 @@ void schedule_generate(struct schedule *to, uint64_t seed, const struct profile 
     plan_moments(to, seed, s, ready);
     plan_silent_leaders(to, seed, s);
     plan_recovery(to, seed, s, ready);
+    plan_keys(to, seed, s, ready);
     schedule_sort(to);
 }

@@ -6,6 +6,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "tests/sim/keys.h"
 #include "tests/sim/oracle.h"
 
 struct sim sim;
@@ -30,6 +31,7 @@ static void begin(const struct schedule *s, int trace_level)
     machines_init();
     oracle_watch_leads();
     oracle_watch_deaths();
+    keys_watch_joiners();
 }
 
 static void end(void)

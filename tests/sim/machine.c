@@ -7,6 +7,7 @@
 #include "node/daemon.h"
 #include "resources/monitor/host.h"
 #include "tests/sim/disk.h"
+#include "tests/sim/keys.h"
 #include "tests/sim/member.h"
 #include "tests/sim/process.h"
 #include "tests/sim/redirect.h"
@@ -374,6 +375,8 @@ static struct config *config_of(const struct machine *m, bool joins)
     }
     if (joins)
         write_join(m, c);
+    else if (s->keyed == KEYED_FROM_BIRTH)
+        c->secret = strdup("/secret");
     c->fixed_roles = !leader_chooses_voters();
     c->voter_grace_ms = 5 * s->lease_ms;
     return c;
@@ -388,6 +391,7 @@ static void config_free(struct config *c)
     free(c->cluster);
     free(c->cluster_given);
     free(c->join);
+    free(c->secret);
     for (unsigned i = 0; i < c->peer_count; i++) {
         free(c->peers[i].name);
         free(c->peers[i].address);

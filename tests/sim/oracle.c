@@ -1,6 +1,7 @@
 /* Looks over the shoulder of every cluster_apply() (the linker puts the wrapper
  * below in its place). The first node that applies an index makes history: what
  * it did is judged, and every other node must do the same. */
+#include "tests/sim/keys.h"
 #include "tests/sim/oracle.h"
 
 #include <assert.h>
@@ -299,6 +300,7 @@ static void compare(const struct annals *a, const struct cluster *c, const struc
 static void recall_calls(const struct annals *a)
 {
     oracle_forget_calls();
+    oracle_forget_keys();
     for (uint64_t i = 1; i <= a->last; i++) {
         const struct record *r = &a->records[i];
         struct command cmd = {.client = r->client, .seq = r->seq};
@@ -419,6 +421,7 @@ static void first_applied(struct annals *a, const struct cluster *c, const struc
     judge(c, cmd, reply, is_due, changed);
     oracle_judge_level(c, cmd, reply->code);
     oracle_judge_leaving(c);
+    oracle_note_keys(c);
     oracle_judge_death(c, cmd, reply->code);
     oracle_judge_fencing(c, cmd, reply->index == index ? reply->code : ERROR_ALREADY_EXISTS,
                          is_due);

@@ -6,6 +6,7 @@
 #include "consensus/lent_socket.h"
 #include "consensus/transport_private.h"
 #include "net/rpc.h"
+#include "tests/sim/keys.h"
 #include "tests/sim/process.h"
 #include "tests/sim/raft_io.h"
 #include "tests/sim/socket.h"
@@ -23,6 +24,7 @@ void message_arrived(struct raft_message *m)
 static void receive(struct raft_message *m, void *data)
 {
     (void)data;
+    oracle_judge_raft();
     message_arrived(m);
 }
 

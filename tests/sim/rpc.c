@@ -14,6 +14,7 @@
 #include "base/error.h"
 #include "base/value.h"
 #include "net/msgpack.h"
+#include "tests/sim/keys.h"
 #include "tests/sim/redirect.h"
 #include "tests/sim/socket.h"
 
@@ -135,6 +136,7 @@ static void request(struct rpc_conn *c, const struct frame *f)
 
     if (f->len > 0 && msgpack_read(f->bytes, f->len, &arena, &v) != 0)
         abort();
+    oracle_on_frame(c);
     if (f->kind == FRAME_NOTIFICATION) {
         if (c->handlers->notification != NULL)
             c->handlers->notification(c, f->method, v, c->data);
@@ -144,6 +146,7 @@ static void request(struct rpc_conn *c, const struct frame *f)
         *r = (struct rpc_request){c, f->id};
         c->handlers->request(c, r, f->method, v, c->data);
     }
+    oracle_on_frame(NULL);
     arena_release(&arena);
 }
 

@@ -89,6 +89,7 @@ static const struct {
     NUMBER(moments),
     NUMBER(stays),
     NUMBER(ends),
+    NUMBER(keyed),
     NUMBER(typed),
     NUMBER(wired),
 };

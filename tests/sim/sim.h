@@ -152,6 +152,7 @@ struct profile {
     unsigned moments;    /* 1: leaders fail at the worst moment (moment.c). */
     /* Per mille: stops at which a resource stays online; lives that end by themselves. */
     unsigned stays, ends;
+    unsigned keyed; /* enum keyed: the cluster is secured, and nodes change their keys. */
     unsigned typed; /* 1: nodes say which types they have (installed.c). */
     unsigned wired; /* 1: raft uses the product's transport (raft_wire.c). */
 };

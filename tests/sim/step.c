@@ -6,6 +6,7 @@
 
 #include "base/error.h"
 #include "node/daemon.h"
+#include "tests/sim/keys.h"
 #include "tests/sim/member.h"
 #include "tests/sim/schedule.h"
 
@@ -389,6 +390,17 @@ static void verb_transfer(const struct words *w)
         event_at(sim.now_ns, boss->daemon, transfer, boss->daemon->daemon, NULL);
 }
 
+/* secure n1 on|off: asked of that node. */
+static void verb_secure(const struct words *w)
+{
+    keys_secure(who(w, 1), strcmp(w->word[2], "on") == 0);
+}
+
+static void verb_rekey(const struct words *w)
+{
+    for_each(w, keys_rekey);
+}
+
 /* ---------------------------------------------------------------- resources */
 
 static void verb_poison(const struct words *w)
@@ -477,6 +489,8 @@ static const struct {
     {"remove", verb_member, 2, true},
     {"add", verb_member, 2, true},
     {"transfer", verb_transfer, 2, true},
+    {"secure", verb_secure, 3, false},
+    {"rekey", verb_rekey, 2, false},
     {"poison", verb_poison, 3, false},
     {"cure", verb_poison, 3, false},
     {"gain-type", verb_type, 2, false},

@@ -6,6 +6,7 @@
 #include "base/digest.h"
 #include "base/error.h"
 #include "base/memory.h"
+#include "net/proof.h"
 #include "node/small_file.h"
 #include "tests/sim/redirect.h"
 #include "tests/sim/socket.h"
@@ -99,6 +100,12 @@ bool tls_verify(const void *data, size_t len, const void *signature, size_t sign
     memcpy(&s, signature, sizeof s);
     *ret_signer = s.signer;
     return s.digest == digest_bytes(data, len);
+}
+
+uint32_t proof_read_secret(const char *path, struct proof_keys *ret, char **ret_why)
+{
+    *ret_why = NULL;
+    return proof_derive(path, strlen(path), ret);
 }
 
 /* ---------------------------------------------------------------- connections */

@@ -12,6 +12,7 @@
 #include <time.h>
 
 #include "base/error.h"
+#include "base/memory.h"
 #include "net/client.h"
 #include "net/msgpack.h"
 #include "net/rpc.h"
@@ -27,12 +28,14 @@ struct waited {
     uint32_t code;
     struct bytes answer;
     char message[160];
+    struct rpc_conn *conn; /* What client_open_tls() has made. */
     struct clocks clocks; /* When it had come. */
     struct waited *next;
 };
 
 struct client {
     struct address address;
+    struct rpc_conn *conn; /* TLS: a proof holds for one connection. NULL: one for each call. */
 };
 
 /* One call under way. */
@@ -123,6 +126,15 @@ static void dialed(struct rpc_conn *c, uint32_t code, void *data)
         rpc_call(c, a->method, &a->params, a->timeout_ms, answered, a);
 }
 
+/* The loop of the daemon is not there yet. */
+static uv_loop_t *loop_of(struct process *p)
+{
+    uv_loop_t *loop = sim_calloc(1, sizeof *loop);
+
+    loop->data = p;
+    return loop;
+}
+
 uint32_t client_open(const struct address *address, unsigned timeout_ms, struct client **ret,
                      char **ret_why)
 {
@@ -133,26 +145,44 @@ uint32_t client_open(const struct address *address, unsigned timeout_ms, struct 
     return 0;
 }
 
-/* No simulated node has a token or a secret to join with. */
+static void shook_hands(struct rpc_conn *c, uint32_t code, void *data)
+{
+    struct waited *w = sim_calloc(1, sizeof *w);
+
+    w->code = code;
+    w->conn = c;
+    over(data, w, sim.now_ns);
+}
+
 uint32_t client_open_tls(const struct address *address, struct tls_key *key, unsigned timeout_ms,
                          struct client **ret, char **ret_why)
 {
-    (void)address;
-    (void)key;
-    (void)timeout_ms;
-    (void)ret;
-    (void)ret_why;
-    abort();
+    struct process *p = sim.current;
+    const struct waited *w = next_waited(p);
+
+    if (w == NULL) {
+        struct rpc_dial_options options = {.handlers = &no_handlers, .data = p, .key = key};
+        rpc_dial(loop_of(p), address, &options, shook_hands);
+        longjmp(p->on_exit, PROCESS_WAITS);
+    }
+    if (w->code != 0) {
+        *ret_why = xstrdup(error_text(w->code));
+        return w->code;
+    }
+    client_open(address, timeout_ms, ret, ret_why);
+    (*ret)->conn = w->conn;
+    return 0;
 }
 
 const struct tls_peer *client_tls(const struct client *c)
 {
-    (void)c;
-    return NULL;
+    return c->conn != NULL ? rpc_conn_tls(c->conn) : NULL;
 }
 
 void client_close(struct client *c)
 {
+    if (c != NULL && c->conn != NULL)
+        rpc_close(c->conn);
     sim_free(c);
 }
 
@@ -172,10 +202,10 @@ uint32_t client_call(struct client *c, const char *method, const struct bytes *p
     struct asking *asking = sim_calloc(1, sizeof *asking);
     *asking = (struct asking){.process = p, .method = method, .timeout_ms = timeout_ms};
     bytes_append(&asking->params, params->data, params->len);
-    uv_loop_t *loop =
-        sim_calloc(1, sizeof *loop); /* Of its own: that of the daemon is not there. */
-    loop->data = p;
     struct rpc_dial_options options = {.handlers = &no_handlers, .data = asking};
-    rpc_dial(loop, &c->address, &options, dialed);
+    if (c->conn != NULL)
+        rpc_call(c->conn, method, &asking->params, timeout_ms, answered, asking);
+    else
+        rpc_dial(loop_of(p), &c->address, &options, dialed);
     longjmp(p->on_exit, PROCESS_WAITS);
 }
