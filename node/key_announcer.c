@@ -32,7 +32,7 @@ struct key_announcer {
     uint64_t paused_until_ms; /* All times are boot times. */
     uint64_t two_keys_ms;     /* Since when the state lists the old key second; 0: it does not. */
     uint64_t ahead_ms;        /* Since when the keyring is ahead; 0: it is not. */
-    struct key_version read_version; /* Of the keyring, when the read under way began. */
+    struct key_version read_version;     /* Of the keyring, when the read under way began. */
     uint64_t seen_changes, told_changes; /* The keyring's count at the last look, and last told. */
     bool reading;
     bool refusal_logged, loss_logged;

@@ -35,9 +35,9 @@ void key_record_release(struct key_record *r)
 
 static struct tls_files files_of(const struct key_store *s, const char *prefix, struct arena *a)
 {
-    return (struct tls_files){
-        .key = arena_printf(a, "%s/keys/%skey.pem", s->data_dir, prefix),
-        .certificate = arena_printf(a, "%s/keys/%scert.pem", s->data_dir, prefix)};
+    return (struct tls_files){.key = arena_printf(a, "%s/keys/%skey.pem", s->data_dir, prefix),
+                              .certificate =
+                                  arena_printf(a, "%s/keys/%scert.pem", s->data_dir, prefix)};
 }
 
 static uint32_t key_load(const struct key_store *s, const char *prefix, struct tls_key **ret,
