@@ -8,8 +8,7 @@ const struct option_spec option_specs[OPTION_COUNT] = {
                        "/run/holdfast/api.sock)",
                        WORD_FILE, true},
     [OPTION_CONNECT] = {"connect", "HOST:PORT",
-                        "a node's address instead (port 7400 if left out), several with commas, or "
-                        "login:NAME",
+                        "a node instead (default port 7400), several with commas, or login:NAME",
                         WORD_NONE, true},
     [OPTION_JSON] = {"json", NULL, "print one JSON document; errors too, on standard error",
                      WORD_NONE, true},
