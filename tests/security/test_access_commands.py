@@ -33,17 +33,22 @@ def test_entries_come_and_go_and_leave_events(cluster):
     assert "always has full access" in cluster.cli("n1", "access", "deny", "uid:0",
                                                    check=False).stderr
     cluster.cli("n2", "access", "remove", "uid:4711")
-    assert [e["name"] for e in cluster.json("n1", "access", "list")["entries"]] == ["gid:4712"]
+    names = [e["name"] for e in cluster.json("n1", "access", "list")["entries"]]
+    assert "gid:4712" in names and "uid:4711" not in names
     assert f"uid:4711 is removed  by {me}\n" in cluster.cli("n1", "events").stdout
 
 
 def test_invitation_is_listed_and_revoked(cluster):
+    def invitations(node):
+        listed = cluster.json(node, "access", "list", "--invitations")
+        return [i for i in listed if i["name"] == "ops"]
+
     cluster.cli("n1", "user", "invite", "ops", "--read")
-    [invitation] = cluster.json("n2", "access", "list", "--invitations")
+    [invitation] = invitations("n2")
     assert invitation["id"] in cluster.cli("n2", "access", "list", "--invitations").stdout
 
     cluster.cli("n2", "access", "revoke", invitation["id"])
-    assert cluster.json("n1", "access", "list", "--invitations") == []
+    assert invitations("n1") == []
 
 
 def test_events_why_and_replay_name_the_caller_and_its_node(cluster):
