@@ -33,7 +33,7 @@ struct key_record {
 void key_record_copy(struct key_record *to, const struct key_record *from);
 void key_record_release(struct key_record *r);
 
-/* What the files are known to hold, so that only changes are written. */
+/* The known contents of the files, so that only changes are written. */
 struct key_store {
     const char *data_dir; /* Borrowed. */
     struct key_id saved;  /* The key in key.pem; none: that file is missing or of no use. */

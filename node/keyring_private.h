@@ -9,7 +9,7 @@
 
 /* A key that the copy lacks, and that vouchers lead to. */
 struct vouched {
-    struct voucher voucher; /* Its node is 0 if this place is free. */
+    struct voucher voucher; /* voucher.node is 0 if this place is free. */
     struct bytes chain;     /* Checked again whenever the copy changes. */
 };
 

@@ -21,7 +21,7 @@ struct peer {
     struct peers *peers;
     uint32_t id;
     struct link links[LINKS_MAX];
-    struct link *current; /* Its hello was answered; NULL: there is none. */
+    struct link *current; /* The link whose hello was answered; or NULL. */
     struct link *coming;  /* Being made; or NULL. */
     bool outdated;        /* `current` is to be replaced: keyring_is_fresh(). */
     char *address;        /* As the node told it; NULL: not told. */

@@ -17,7 +17,7 @@ enum { NODES = 3 };
 
 struct stage {
     struct ring rings[NODES + 1]; /* By id. */
-    struct keyring **k;           /* That of node 1. */
+    struct keyring **k;           /* The keyring of node 1. */
     struct cluster *state;
     struct arena arena;
 };

@@ -28,7 +28,7 @@ struct waited {
     uint32_t code;
     struct bytes answer;
     char message[160];
-    struct rpc_conn *conn; /* What client_open_tls() has made. */
+    struct rpc_conn *conn; /* The connection of client_open_tls(). */
     struct clocks clocks; /* When it had come. */
     struct waited *next;
 };
