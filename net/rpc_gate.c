@@ -162,8 +162,9 @@ unsigned gate_conn_count(const struct rpc_gate *g)
 /* Close the oldest connection of the strangers' share that has most. */
 static void room_make(struct rpc_gate *g)
 {
-    struct rpc_share *most = g->lanes[LANE_STRANGERS].shares; /* The newcomer is in this lane. */
+    struct rpc_share *most = g->lanes[LANE_STRANGERS].shares;
 
+    assert(most != NULL); /* The newcomer is in this lane. */
     for (struct rpc_share *s = most; s != NULL; s = s->hh.next)
         if (s->conn_count > most->conn_count)
             most = s;

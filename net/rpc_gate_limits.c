@@ -1,3 +1,5 @@
+#include <assert.h>
+
 #include "net/rpc_gate_private.h"
 
 enum {
@@ -97,6 +99,7 @@ static void share_drop_largest(struct rpc_share *s, size_t limit_bytes)
 {
     struct rpc_conn *largest = s->conns;
 
+    assert(largest != NULL); /* Only connections hold bytes. */
     for (struct rpc_conn *c = s->conns; c != NULL; c = c->seat.next)
         if (c->seat.held_bytes > largest->seat.held_bytes)
             largest = c;
@@ -110,6 +113,7 @@ static struct rpc_share *lane_largest(const struct lane *lane)
 {
     struct rpc_share *largest = lane->shares;
 
+    assert(largest != NULL);
     for (struct rpc_share *s = lane->shares; s != NULL; s = s->hh.next)
         if (s->held_bytes > largest->held_bytes)
             largest = s;

@@ -158,9 +158,8 @@ static void conn_serve(struct rpc_conn *c)
     for (bool go = true; go && seat->works != NULL && !gate_is_backed_up(c);
          go = rpc_gate_has_time(c))
         work_run_first(c);
-    if (c->state == RPC_OPEN && seat->readable && !c->has_backlog && !rpc_is_stalled(c))
-        conn_read(c);
-    else if (c->state == RPC_DRAINING && seat->readable)
+    if (seat->readable && (c->state == RPC_DRAINING ||
+                           (c->state == RPC_OPEN && !c->has_backlog && !rpc_is_stalled(c))))
         conn_read(c);
     else if (c->state == RPC_OPEN)
         rpc_dispatch(c);

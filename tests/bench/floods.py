@@ -21,6 +21,9 @@ class Stage:
     build: pathlib.Path
     polite: pathlib.Path
     rude: pathlib.Path
+    # A real flood comes from another machine, so it leaves the processors to the nodes. On a busy
+    # machine it would then hardly run.
+    flood_gives_way: bool = False
 
 
 @dataclasses.dataclass
@@ -62,9 +65,9 @@ def resident_mb(pid: int) -> float:
 
 
 def start(stage: Stage, program: str, node: str, *args: object) -> "subprocess.Popen[str]":
-    """A flood gives way to the nodes for the processors: it would run on another machine."""
-    command = [*["nice", "-n", "19"] * (program == "flood"), stage.build / "tests/bench" / program,
-               "--port", stage.cluster.port(node), *args]
+    nice = ["nice", "-n", "19"] if program == "flood" and stage.flood_gives_way else []
+    command = [*nice, stage.build / "tests/bench" / program, "--port", stage.cluster.port(node),
+               *args]
     return subprocess.Popen([str(word) for word in command], text=True, stdout=subprocess.PIPE)
 
 

@@ -50,11 +50,15 @@ def connect(stack, stage, login):
 def test_a_flood_costs_no_lease_no_call_and_no_memory(stage, kind, count, proof):
     node = stage.cluster.leader()
     lines = log_of(stage, node).count("\n")
-    outcome = floods.flood(stage, node, kind, count, SECONDS * SLOW)
+    for factor in (1, 4, 16):  # On a busy machine a short flood may end before it has begun.
+        outcome = floods.flood(stage, node, kind, count, SECONDS * SLOW * factor)
+        if outcome.flood[proof] > 0 and outcome.flooded["calls_per_s"] > 0:
+            break
     assert outcome.flood[proof] > 0, "the flood has reached the node"
     # Sanitizers keep freed memory.
     assert [harm for harm in outcome.harm() if SLOW == 1 or "MB" not in harm] == []
     assert log_of(stage, node).count("\n") - lines < 50
+    assert stage.cluster.lost_leases() == []
 
 
 def test_a_node_comes_back_while_clients_crowd_the_leader(stage):
@@ -96,7 +100,7 @@ def test_the_daemon_takes_more_descriptors_and_its_services_do_not(stage):
     with contextlib.closing(cluster.rpc("n1")) as rpc:
         rpc.call("group.create", name="g")
         rpc.call("resource.create", name="r", group="g", type="process", properties={
-            "CommandLine": f"ulimit -n > {told}; env >> {told}; echo end >> {told}; exec sleep 600"})
+            "CommandLine": f"(ulimit -n; env; echo end) > {told}; exec sleep 600"})
     cluster.cli("n1", "group", "online", "g")
     wait_for(lambda: told.exists() and told.read_text().endswith("end\n"))
     assert told.read_text().split()[0] == str(SERVICE_FILES)
