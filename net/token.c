@@ -118,7 +118,7 @@ static const char *read_bare(const char *text, struct token *ret)
 
 const char *token_parse(const char *text, struct token *ret)
 {
-    char bare[TOKEN_TEXT_BYTES_MAX + 1];
+    char bare[TOKEN_TEXT_BYTES_MAX + 1] = "";
     struct token t = {0};
     size_t len = 0;
 
