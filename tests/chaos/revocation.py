@@ -1,4 +1,4 @@
-"""A user who loses the right to change while its changes are on their way, and the check of what came of it.
+"""A user who loses the right to change while changes are on their way, and the check of that.
 
 The claim: no change of the user is applied after the command that took its rights away. Changes
 that were answered tell their place in the log. For the others, what the user writes must stand

@@ -190,7 +190,8 @@ def test_every_node_tells_which_program_each_node_runs(tmp_path):
         return [n["version"] for n in cluster.json(name, "node", "list")]
 
     # With private mounts nodes have more to say to each other, and so more connections.
-    with Cluster(3, profile="fast", mounts="shared" if os.geteuid() == 0 else None, secured=False) as c:
+    with Cluster(3, profile="fast", mounts="shared" if os.geteuid() == 0 else None,
+                 secured=False) as c:
         for name in c.names:
             wait_for(lambda: versions(c, name) == [today] * 3, describe=lambda: versions(c, name))
         c.script("stop", "n2")
