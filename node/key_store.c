@@ -64,12 +64,13 @@ static uint32_t key_save(const struct key_store *s, const char *prefix, const st
 
 /* Load the key that the list names; without a list, that of key.pem. Returns NULL, or what is
  * wrong (to free). */
-static char *read_own(struct key_store *s, struct tls_key **ret)
+static char *read_own(struct key_store *s, struct tls_key **ret, uint32_t *ret_code)
 {
     struct tls_key *key = NULL;
     char *why = NULL, *ignored = NULL;
 
-    if (key_load(s, "", &key, &why) == 0) {
+    *ret_code = key_load(s, "", &key, &why);
+    if (*ret_code == 0) {
         s->saved = *tls_key_id(key);
         if (key_id_is_none(&s->named) || key_id_equal(&s->saved, &s->named)) {
             *ret = key;
@@ -160,16 +161,21 @@ uint32_t key_store_read(struct key_store *s, const char *data_dir, struct key_re
                         char **ret_why)
 {
     char *mark = small_file_read(data_dir, MARK);
-    uint32_t code = 0;
+    uint32_t code = 0, key_code;
     bool is_new;
 
     *s = (struct key_store){.data_dir = data_dir, .marked = mark != NULL};
     *ret = (struct key_record){0};
     char *list_fault = read_list(s, ret, &is_new);
-    char *key_fault = read_own(s, &ret->own);
+    char *key_fault = read_own(s, &ret->own, &key_code);
     const char *fault = list_fault != NULL ? list_fault : key_fault;
 
-    if (fault != NULL && (s->marked || ret->list.secured)) {
+    if (key_fault != NULL && key_code == ERROR_IO_DEVICE) {
+        /* The disk may come back with the key: the node is neither lost nor in need of another. */
+        code = key_code;
+        *ret_why = xasprintf("%s: %s", key_fault, error_text(code));
+        key_record_release(ret);
+    } else if (fault != NULL && (s->marked || ret->list.secured)) {
         code = ERROR_FILE_CORRUPT;
         *ret_why = xasprintf("%s. The cluster is secured, and this node cannot take part without "
                              "its keys: put %s/keys back from a backup, or replace the node",
