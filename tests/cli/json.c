@@ -97,7 +97,8 @@ Test(json, every_command_is_covered_here)
         bool found = commands[i].run == run_node_join || commands[i].run == run_cluster_create;
         /* These need tokens or keys: invite.c, and tests/security. */
         found = found || strncmp(commands[i].noun, "log", 3) == 0 ||
-                commands[i].run == run_node_invite || commands[i].run == run_user_invite;
+                commands[i].run == run_node_invite || commands[i].run == run_user_invite ||
+                commands[i].run == run_node_rekey;
         for (size_t k = 0; k < sizeof lines / sizeof lines[0]; k++)
             found =
                 found || (strcmp(lines[k][0], commands[i].noun) == 0 &&
