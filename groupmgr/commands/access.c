@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/shell_word.h"
 #include "groupmgr/commands/handlers.h"
 #include "groupmgr/commands/invitation.h"
 #include "groupmgr/state/access_list.h"
@@ -44,6 +45,15 @@ uint32_t entry_room_check(const struct cluster *c, struct reply *reply)
                   c->access.entry_count);
 }
 
+uint32_t entry_grant_check(const struct access_entry *e, struct reply *reply)
+{
+    if (!e->denied)
+        return 0;
+    return refuse(reply, ERROR_INVALID_STATE,
+                  "a denial wins over every grant: first `holdfast access remove %s`",
+                  shell_word(e->name).text);
+}
+
 static uint32_t access_set_check(const struct cluster *c, const struct command *cmd,
                                  struct reply *reply)
 {
@@ -73,10 +83,9 @@ static uint32_t access_set_check(const struct cluster *c, const struct command *
                       "there is no user %s: `holdfast user invite` makes one; a local account is "
                       "named uid:NUMBER",
                       cmd->name);
-    if (e != NULL && e->denied && grants)
-        return refuse(reply, ERROR_INVALID_STATE,
-                      "a denial wins over every grant: first `holdfast access remove %s`", e->name);
-    return e == NULL ? entry_room_check(c, reply) : 0;
+    if (e == NULL)
+        return entry_room_check(c, reply);
+    return grants ? entry_grant_check(e, reply) : 0;
 }
 
 uint32_t apply_access_set(struct cluster *c, const struct command *cmd, struct reply *reply)

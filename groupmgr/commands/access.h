@@ -14,6 +14,8 @@ uint32_t key_check(const struct cluster *c, const struct author *by, const struc
                    uint32_t node, const struct access_entry *user, struct reply *reply);
 /* Check that there is room for one more entry: 0, or refuses. */
 uint32_t entry_room_check(const struct cluster *c, struct reply *reply);
+/* Check that `e` may be granted access. */
+uint32_t entry_grant_check(const struct access_entry *e, struct reply *reply);
 /* Give a node these keys, and record that. */
 void node_keys_enter(struct cluster *c, const struct node_keys *keys);
 

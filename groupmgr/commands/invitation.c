@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "base/shell_word.h"
 #include "groupmgr/commands/access.h"
 #include "groupmgr/commands/handlers.h"
 #include "groupmgr/state/access_list.h"
@@ -47,10 +48,7 @@ static uint32_t guest_name_check(const struct cluster *c, const struct command *
                       "cluster or anonymous",
                       (unsigned)USER_NAME_BYTES_MAX);
     const struct access_entry *e = entry_find(c, cmd->name);
-    if (e != NULL && e->denied)
-        return refuse(reply, ERROR_INVALID_STATE,
-                      "a denial wins over every grant: first `holdfast access remove %s`", e->name);
-    return e == NULL ? entry_room_check(c, reply) : 0;
+    return e == NULL ? entry_room_check(c, reply) : entry_grant_check(e, reply);
 }
 
 static uint32_t create_check(const struct cluster *c, const struct command *cmd,
@@ -122,8 +120,9 @@ uint32_t apply_invitation_revoke(struct cluster *c, const struct command *cmd, s
     /* Success would make the caller believe that the guest is shut out. */
     if (is_used(i))
         return refuse(reply, ERROR_INVALID_STATE,
-                      "the invitation was used: `holdfast %s %.100s` shuts its guest out",
-                      i->role == INVITE_NODE ? "node evict" : "access remove", i->name);
+                      "the invitation was used: `holdfast %s %s` shuts its guest out",
+                      i->role == INVITE_NODE ? "node evict" : "access remove",
+                      shell_word(i->name).text);
     access_event(c, CAUSE_INVITATION_REVOKED, "for %s", i->name);
     invitation_remove(c, i);
     return 0;
@@ -207,8 +206,8 @@ static uint32_t uninvited_check(const struct cluster *c, const struct command *c
     if (cmd->by.kind == AUTHOR_CLUSTER ||
         (cmd->by.kind == AUTHOR_GUEST && c->settings.join_secret != JOIN_SECRET_ALWAYS))
         return refuse(reply, ERROR_ACCESS_DENIED,
-                      "a new node needs an invitation: `holdfast node invite %.100s` on a member",
-                      cmd->name);
+                      "a new node needs an invitation: `holdfast node invite %s` on a member",
+                      shell_word(cmd->name).text);
     return 0;
 }
 

@@ -2,6 +2,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/shell_word.h"
 #include "groupmgr/state/access_list.h"
 
 /* The sum of all entries that match an author. */
@@ -166,8 +167,8 @@ struct author_text author_refusal(const struct cluster *c, const struct author *
     else if (s.denial != NULL)
         snprintf(t.text, size,
                  "%.64s is denied access. An administrator can lift that: `holdfast access remove "
-                 "%.100s`",
-                 name.text, s.denial->name);
+                 "%s`",
+                 name.text, shell_word(s.denial->name).text);
     else if (who->kind == AUTHOR_UNIX && who->uid == UNMAPPED_ID)
         snprintf(t.text, size,
                  "%.16s stands for every unmapped user, and cannot be granted access: "
@@ -175,10 +176,10 @@ struct author_text author_refusal(const struct cluster *c, const struct author *
                  name.text);
     else if (who->kind == AUTHOR_UNIX || s.listed || strncmp(name.text, "subject:", 8) == 0)
         snprintf(t.text, size,
-                 "%.64s %s. An administrator can allow it: `holdfast access grant %.80s --%s`",
+                 "%.56s %s. An administrator can allow it: `holdfast access grant %s --%s`",
                  name.text,
                  cluster_access(c, who) == ACCESS_READ ? "may read, not change" : "has no access",
-                 name.text, level);
+                 shell_word(name.text).text, level);
     else if (who->kind == AUTHOR_KEY && !key_id_is_none(&who->key))
         snprintf(t.text, size, "this cluster does not list the key %.23s: %s", name.text, LOGIN);
     else

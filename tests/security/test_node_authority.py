@@ -1,5 +1,6 @@
 """Nodes with the certificates of a company's authority."""
 
+import contextlib
 import os
 import shutil
 import signal
@@ -8,7 +9,7 @@ import subprocess
 
 import pytest
 
-from keyed import Keyed, Rpc, Tls, lives, long, nodes_on, wait_for_tls
+from keyed import Keyed, Refused, Rpc, Tls, lives, long, nodes_on, wait_for_tls
 from faults.tls import key_name_in
 from harness import wait_for, wait_for_log
 
@@ -87,3 +88,41 @@ def test_a_certificate_with_another_name_founds_nothing():
         c.script("start", "n3", "--no-wait")
         wait_for_log(c.dir / "n3/log", "is not listed for node 3")
         assert "n3" not in lives(c)
+
+
+def test_a_subject_gets_what_is_granted_to_it():
+    """The administrator pastes the remedies into a shell, and the caller has chosen its subject."""
+    def call(who, method, **params):
+        with contextlib.closing(Rpc(("127.0.0.1", c.port("n1")),
+                                    tls=Tls(c.dir / f"{who}.key", c.dir / f"{who}.pem"))) as rpc:
+            try:
+                rpc.call(method, **params)
+            except Refused as refused:
+                return refused.message
+        return None
+
+    def follow(refusal):
+        words = subprocess.run(["sh", "-c", "printf '%s\\n' " + refusal.split("`")[1]], check=True,
+                               capture_output=True, text=True).stdout.splitlines()
+        assert words[3] == entry
+        c.cli("n1", *words[1:])
+
+    person = "Jo O'Neil $HOME"
+    entry = f"subject:CN={person},O=Example"
+    with Keyed(1) as c:
+        equip(c)
+        make_authority(c.dir, "other")
+        issue(c.dir, "jo", common_name=person)
+        issue(c.dir, "forged", common_name=person, by="other")
+        issue(c.dir, "colleague")
+        c.start()
+        follow(call("jo", "group.list"))
+        assert call("jo", "group.list") is None
+        follow(call("jo", "group.create", name="g"))
+        assert call("jo", "group.create", name="g") is None
+        assert entry in c.cli("n1", "events").stdout.splitlines()[-1]
+        assert "does not list the key" in call("forged", "group.list")
+        assert "has no access" in call("colleague", "group.list")
+        c.cli("n1", "access", "deny", entry)
+        follow(call("jo", "group.list"))
+        assert "has no access" in call("jo", "group.list")
