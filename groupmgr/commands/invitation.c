@@ -5,6 +5,7 @@
 #include "base/shell_word.h"
 #include "groupmgr/commands/access.h"
 #include "groupmgr/commands/handlers.h"
+#include "groupmgr/commands/replace.h"
 #include "groupmgr/state/access_list.h"
 #include "groupmgr/state/refuse.h"
 
@@ -234,10 +235,12 @@ uint32_t admission_check(const struct cluster *c, const struct command *cmd, str
                       "the invitation is for %.80s: give this machine that name, or invite %.80s",
                       i->name, cmd->name);
     /* Every reader knows the id of a member's folder, so that id proves nothing. */
-    if (!invited && same_disk && !listed && cluster_node_keys(c, id) != NULL)
-        return refuse(reply, ERROR_ACCESS_DENIED,
-                      "%.100s has another key: `holdfast node invite` admits a new one", cmd->name);
-    return key_check(c, &cmd->by, key, id, NULL, reply);
+    if (same_disk && !listed && cluster_node_keys(c, id) != NULL)
+        code = invited ? vacate_check(c, find_node(c, id), reply)
+                       : refuse(reply, ERROR_ACCESS_DENIED,
+                                "%.100s has another key: `holdfast node invite` admits a new one",
+                                cmd->name);
+    return code != 0 ? code : key_check(c, &cmd->by, key, id, NULL, reply);
 }
 
 void admission_enter(struct cluster *c, const struct command *cmd, uint32_t id)
