@@ -6,7 +6,7 @@
  *                  level in force, and {only_marks}: why no other call is taken from this node;
  *                  on TLS also {keys}, that node's list of keys (node/keyring.h)
  *   peer.propose   {code, index, detail}
- *   peer.barrier   {position}
+ *   peer.barrier   {position}; with `glance`, a settled leader answers without a barrier
  *   peer.log       {term, index, leader, waiting}: where its log ends, and marks_is_waiting()
  *   peer.agent     nil: this node has that fence agent, and can use it
  *   peer.type      see node/api/type_search.c

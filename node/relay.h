@@ -58,14 +58,19 @@ bool relay_change(struct relay *relay, const struct command *cmd, unsigned timeo
  * up because this node's log waits for its disk, `done` gets ERROR_DISK_FULL. */
 typedef void (*read_done)(uint32_t code, void *data);
 void relay_read(struct relay *relay, unsigned timeout_ms, read_done done, void *data);
-/* Return whether any read of this process has succeeded. Until then this copy may lack all that was
- * committed while the daemon was down. */
+/* Like relay_read(), but take the leader's word for how far the log is applied. This adds no entry
+ * to the log, so strangers may cause it. It is not linearizable: the leader may have been deposed
+ * without knowing it. `done` may be called from inside. */
+void relay_glance(struct relay *relay, unsigned timeout_ms, read_done done, void *data);
+/* Return whether any relay_read() of this process has succeeded. Until then this copy may lack all
+ * that was committed while the daemon was down. */
 bool relay_has_caught_up(const struct relay *relay);
 
 /* Serve another node that forwards a change or asks for a barrier. */
 void relay_serve_propose(struct relay *relay, struct rpc_request *request,
                          const struct value *params);
-void relay_serve_barrier(struct relay *relay, struct rpc_request *request);
+void relay_serve_barrier(struct relay *relay, struct rpc_request *request,
+                         const struct value *params);
 
 /* Events that may let waiting calls go on. */
 void relay_on_leadership(struct relay *relay);

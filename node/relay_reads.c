@@ -23,6 +23,7 @@ struct read {
     uint64_t deadline_ms;
     uint64_t began_ms;
     uint64_t position; /* Position that this copy must reach; 0: not known yet. */
+    bool is_glance;
     read_done done;
     void *data;
     struct read *next;
@@ -107,7 +108,7 @@ void reads_caught_up(struct relay *relay)
     uint64_t position = consensus_position(relay->consensus);
 
     while (relay->catching.first != NULL && relay->catching.first->position <= position) {
-        relay->has_caught_up = true;
+        relay->has_caught_up |= !relay->catching.first->is_glance;
         read_end(list_take(&relay->catching), 0);
     }
 }
@@ -156,6 +157,23 @@ static void leader_barrier_done(uint32_t code, const char *message, const struct
         barrier_failed(relay);
 }
 
+static void ask_leader(struct relay *relay, struct rpc_conn *conn, bool is_glance)
+{
+    struct asked_barrier *b = xcalloc(1, sizeof *b);
+    struct bytes params = BYTES_INIT;
+    struct msgpack_sink m;
+
+    b->relay = relay;
+    b->number = relay->barrier_number;
+    if (is_glance) {
+        msgpack_sink_init(&m, &params);
+        sink_map(&m.sink, 1);
+        sink_kv_bool(&m.sink, "glance", true);
+    }
+    rpc_call(conn, "peer.barrier", &params, BARRIER_TIMEOUT_MS, leader_barrier_done, b);
+    bytes_release(&params);
+}
+
 void reads_start_barrier(struct relay *relay)
 {
     struct rpc_conn *conn = NULL;
@@ -172,9 +190,11 @@ void reads_start_barrier(struct relay *relay)
         if (conn == NULL)
             return;
     }
-    struct read *r;
-    while ((r = list_take(&relay->waiting)) != NULL)
+    bool only_glances = true;
+    for (struct read *r; (r = list_take(&relay->waiting)) != NULL;) {
+        only_glances &= r->is_glance;
         list_append(&relay->in_flight, r);
+    }
     relay->barrier_running = true;
     relay->barrier_leader = leader;
     relay->barrier_number++;
@@ -184,24 +204,33 @@ void reads_start_barrier(struct relay *relay)
         b->relay = relay;
         consensus_barrier(relay->consensus, &b->proposal);
     } else {
-        struct asked_barrier *b = xcalloc(1, sizeof *b);
-        b->relay = relay;
-        b->number = relay->barrier_number;
-        rpc_call(conn, "peer.barrier", NULL, BARRIER_TIMEOUT_MS, leader_barrier_done, b);
+        ask_leader(relay, conn, only_glances);
     }
+}
+
+static void read_begin(struct relay *relay, unsigned timeout_ms, struct read wish)
+{
+    struct read *r = xmalloc(sizeof *r);
+
+    *r = wish;
+    r->began_ms = clock_boot_ms();
+    r->deadline_ms = r->began_ms + timeout_ms;
+    list_append(&relay->waiting, r);
+    relay_schedule_retry(relay);
+    reads_start_barrier(relay);
 }
 
 void relay_read(struct relay *relay, unsigned timeout_ms, read_done done, void *data)
 {
-    struct read *r = xcalloc(1, sizeof *r);
+    read_begin(relay, timeout_ms, (struct read){.done = done, .data = data});
+}
 
-    r->began_ms = clock_boot_ms();
-    r->deadline_ms = r->began_ms + timeout_ms;
-    r->done = done;
-    r->data = data;
-    list_append(&relay->waiting, r);
-    relay_schedule_retry(relay);
-    reads_start_barrier(relay);
+void relay_glance(struct relay *relay, unsigned timeout_ms, read_done done, void *data)
+{
+    if (!relay->closing && relay->consensus != NULL && consensus_is_settled(relay->consensus))
+        done(0, data);
+    else
+        read_begin(relay, timeout_ms, (struct read){.is_glance = true, .done = done, .data = data});
 }
 
 static void list_expire(struct read_list *list, uint64_t now_ms, uint64_t patience_ms,
@@ -272,7 +301,8 @@ static void served_barrier_done(struct proposal *p, uint32_t code)
     free(b);
 }
 
-void relay_serve_barrier(struct relay *relay, struct rpc_request *request)
+void relay_serve_barrier(struct relay *relay, struct rpc_request *request,
+                         const struct value *params)
 {
     if (relay->closing || relay->consensus == NULL || !consensus_is_leader(relay->consensus)) {
         rpc_reply_error(request, ERROR_NOT_READY, NULL);
@@ -289,5 +319,8 @@ void relay_serve_barrier(struct relay *relay, struct rpc_request *request)
      * applied here: then the barrier's own position counts. */
     if (consensus_is_settled(relay->consensus))
         b->position = consensus_position(relay->consensus);
-    consensus_barrier(relay->consensus, &b->proposal);
+    if (b->position != 0 && value_is_true(params, "glance"))
+        served_barrier_done(&b->proposal, 0);
+    else
+        consensus_barrier(relay->consensus, &b->proposal);
 }

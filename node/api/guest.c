@@ -5,6 +5,7 @@
 
 #include "base/error.h"
 #include "base/memory.h"
+#include "base/shell_word.h"
 #include "base/text.h"
 #include "net/msgpack.h"
 #include "node/api/handlers.h"
@@ -140,6 +141,13 @@ static const char *founder_fault(struct guest *g)
     return NULL;
 }
 
+static bool has_listed_key(const struct guest *g)
+{
+    const struct author who = {.kind = AUTHOR_KEY, .key = g->tls.key};
+
+    return cluster_access_if_secured(cluster_of(g), &who) != ACCESS_NONE;
+}
+
 /* Get why the invitation lets this guest in no more, or NULL. */
 static const char *spent_fault(struct guest *g, const struct invitation *i)
 {
@@ -147,16 +155,17 @@ static const char *spent_fault(struct guest *g, const struct invitation *i)
     const char *noun = i->role == INVITE_NODE ? "node" : "user";
     bool is_used = !key_id_is_none(&i->used_by);
     /* `node join` may be repeated on the machine that has joined. It proposes nothing, and shows a
-     * key of its own. The state judges whether a command may be repeated. */
-    bool is_repeated = g->cmd.kind != 0 ? key_id_equal(&i->used_by, &g->tls.key)
-                                        : n != NULL && g->disk != NULL && g->disk[0] != '\0' &&
-                                              strcmp(n->disk, g->disk) == 0;
+     * key of its own. A guest that was removed since gets no command into the log. */
+    bool is_repeated =
+        g->cmd.kind != 0
+            ? key_id_equal(&i->used_by, &g->tls.key) && has_listed_key(g)
+            : n != NULL && g->disk != NULL && g->disk[0] != '\0' && strcmp(n->disk, g->disk) == 0;
 
     if (is_used ? is_repeated : relay_now_ms(g->api->config.relay) <= i->until_ms)
         return NULL;
-    return arena_printf(&g->arena,
-                        "the invitation of %s %s. Ask for a new token: `holdfast %s invite %s`",
-                        i->name, is_used ? "was used already" : "has expired", noun, i->name);
+    return arena_printf(
+        &g->arena, "the invitation of %s %s. Ask for a new token: `holdfast %s invite %s`", i->name,
+        is_used ? "was used already" : "has expired", noun, shell_word(i->name).text);
 }
 
 static const char *token_fault(struct guest *g)
@@ -196,7 +205,8 @@ static const char *adding_fault(struct guest *g)
             &g->arena,
             "%s admits only founders. Run `holdfast node invite %s` on a member, and give its "
             "token to `holdfast node join`; or `holdfast cluster set JoinSecret=always`",
-            g->claim.kind == PROOF_SECRET ? "the founders' secret" : "the authority", name);
+            g->claim.kind == PROOF_SECRET ? "the founders' secret" : "the authority",
+            shell_word(name).text);
     if (g->name == NULL)
         return "a node must tell its `name`";
     if (g->claim.kind == PROOF_AUTHORITY && !proof_is_vouched_as(&g->tls, g->name))
@@ -221,19 +231,34 @@ bool guest_check_founder(struct guest *g)
     return fault == NULL;
 }
 
+/* Refuse the guest if the state could not be read, or does not admit it. Returns true then. */
+static bool refuse_by_state(struct guest *g, uint32_t code)
+{
+    const char *fault = NULL;
+
+    if (code == 0)
+        fault = g->claim.kind == PROOF_TOKEN ? token_fault(g) : adding_fault(g);
+    if (code == 0 && fault == NULL)
+        return false;
+    guest_refuse(g, code != 0 ? code : ERROR_ACCESS_DENIED, fault);
+    return true;
+}
+
 static void on_admit_read(uint32_t code, void *data)
 {
     struct guest *g = data;
 
-    if (code != 0) {
-        guest_refuse(g, code, NULL);
-        return;
-    }
-    const char *fault = g->claim.kind == PROOF_TOKEN ? token_fault(g) : adding_fault(g);
-    if (fault != NULL)
-        guest_refuse(g, ERROR_ACCESS_DENIED, fault);
-    else
+    if (!refuse_by_state(g, code))
         g->then(g);
+}
+
+/* A barrier is an entry of the log, so only a guest with a good claim gets one. */
+static void on_admit_glanced(uint32_t code, void *data)
+{
+    struct guest *g = data;
+
+    if (!refuse_by_state(g, code))
+        relay_read(g->api->config.relay, READ_MS, on_admit_read, g);
 }
 
 void guest_admit(struct guest *g, enum invitation_role role, void (*then)(struct guest *g))
@@ -243,7 +268,7 @@ void guest_admit(struct guest *g, enum invitation_role role, void (*then)(struct
     if (g->claim.kind != PROOF_TOKEN && role != INVITE_NODE)
         guest_refuse(g, ERROR_ACCESS_DENIED, NO_CLAIM);
     else if (g->claim.kind == PROOF_TOKEN || guest_check_founder(g))
-        relay_read(g->api->config.relay, READ_MS, on_admit_read, g);
+        relay_glance(g->api->config.relay, READ_MS, on_admit_glanced, g);
 }
 
 /* --------------------------------------------------------------- identity.prove */
@@ -284,7 +309,7 @@ void serve_prove(const struct request *r)
         return;
     if (g->claim.kind == PROOF_TOKEN) {
         /* The invitation may be newer than this copy of the state. */
-        relay_read(r->api->config.relay, READ_MS, on_prove_read, g);
+        relay_glance(r->api->config.relay, READ_MS, on_prove_read, g);
         return;
     }
     const char *fault = g->claim.kind != PROOF_NONE ? founder_fault(g) : NO_CLAIM;

@@ -363,7 +363,7 @@ void serve_propose(const struct request *r)
 
 void serve_barrier(const struct request *r)
 {
-    relay_serve_barrier(r->api->config.relay, r->rpc);
+    relay_serve_barrier(r->api->config.relay, r->rpc, r->params);
 }
 
 /* --------------------------------------------------------------- notifications */

@@ -7,7 +7,7 @@
 
 enum {
     PAUSE_MS = 100,
-    BARRIER_MS = 800, /* Clients give the first answer of a node one second. */
+    LOOK_MS = 800, /* Clients give the first answer of a node one second. */
     WAITING_BYTES_MAX = 2 << 20,
     CALL_BYTES = 8 << 10, /* Memory of a call without its parameters. */
 };
@@ -49,31 +49,34 @@ static struct held *take_waiting(struct second_look *s)
 
 static void on_pause_over(uv_timer_t *timer);
 
-static void on_barrier(uint32_t code, void *data)
+static void on_caught_up(uint32_t code, void *data)
 {
     struct api *a = data;
     struct second_look *s = &a->second_look;
 
-    (void)code; /* Without a barrier, the state that this node has is all that there is. */
+    (void)code; /* Without a leader, the state that this node has is all that there is. */
     pass_on(s->passing);
     s->passing = NULL;
     if (!a->closing)
         uv_timer_start(&s->pause, on_pause_over, PAUSE_MS, 0);
 }
 
-static void begin_barrier(struct api *a)
+static void begin_look(struct api *a)
 {
     struct second_look *s = &a->second_look;
 
     if (s->waiting == NULL || s->passing != NULL || uv_is_active((uv_handle_t *)&s->pause))
         return;
     s->passing = take_waiting(s);
-    relay_read(a->config.relay, BARRIER_MS, on_barrier, a);
+    if (relay_has_caught_up(a->config.relay))
+        relay_glance(a->config.relay, LOOK_MS, on_caught_up, a);
+    else
+        relay_read(a->config.relay, LOOK_MS, on_caught_up, a);
 }
 
 static void on_pause_over(uv_timer_t *timer)
 {
-    begin_barrier(timer->data);
+    begin_look(timer->data);
 }
 
 bool second_look_take(const struct request *r)
@@ -88,7 +91,7 @@ bool second_look_take(const struct request *r)
     s->waiting_bytes += bytes;
     *s->tail = held_new(r);
     s->tail = &(*s->tail)->next;
-    begin_barrier(r->api);
+    begin_look(r->api);
     return true;
 }
 

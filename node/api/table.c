@@ -178,7 +178,7 @@ static const struct method methods[] = {
          TEXT("address"), INTEGER("your_disk"), INTEGER("your_count"), INTEGER("your_token")),
     CALL("peer.propose", MEMBER, CHANGES, SERVE(propose), BYTES("command"), BOOL("again"),
          INTEGER("until_ms")),
-    CALL("peer.barrier", MEMBER, READS, SERVE(barrier)),
+    CALL("peer.barrier", MEMBER, READS, SERVE(barrier), BOOL("glance")),
     CALL("peer.ended", MEMBER, CHANGES, SERVE(ended), INTEGER("incarnation")),
     CALL("peer.trouble", MEMBER, READS, SERVE(trouble), TEXT("text")),
     CALL("peer.log", MEMBER, READS, SERVE(log_end)),
