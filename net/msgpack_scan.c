@@ -82,6 +82,7 @@ static bool item_take(struct msgpack_scan *scan, struct head head, uint64_t *ite
         scan->pending[scan->depth - 1]--;
         (*items)--;
     }
+    scan->values++;
     scan->position += 1 + head.width;
     if (head.kind == HEAD_PLAIN) {
         scan->position += head.count;

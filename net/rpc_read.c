@@ -11,6 +11,10 @@
 #define READ_SIZE_MAX ((size_t)64 << 10)
 #define READ_ROOM_MIN ((size_t)4 << 10)
 
+/* Decoding cannot be interrupted, and costs time and memory for each value, even for one of a
+ * single byte. This many take about 10 ms. The limit holds for callers, not for peers. */
+enum { CALLER_VALUES_MAX = 128 << 10 };
+
 static void read_ended(struct rpc_conn *c, int rc);
 
 bool rpc_is_stalled(const struct rpc_conn *c)
@@ -95,9 +99,14 @@ static void frame_dispatch(struct rpc_conn *c, const uint8_t *frame, size_t len)
  * frame is not whole yet. */
 static size_t frame_take(struct rpc_conn *c, const uint8_t *data, size_t len)
 {
+    enum msgpack_scan_result result = msgpack_scan(&c->scan, data, len, rpc_frame_bytes_max(c));
     size_t frame_len;
 
-    switch (msgpack_scan(&c->scan, data, len, rpc_frame_bytes_max(c))) {
+    if (c->seat.share != NULL && c->scan.values > CALLER_VALUES_MAX) {
+        rpc_fault(c, "sent a message of more than %d values", CALLER_VALUES_MAX);
+        return 0;
+    }
+    switch (result) {
     case MSGPACK_SCAN_MORE:
         return 0;
     case MSGPACK_SCAN_BAD:
