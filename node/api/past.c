@@ -1,5 +1,5 @@
-/* history.get: the state as it was at an index or a time. A thread of the pool reads the log and
- * applies it again; the loop writes the answer. */
+/* history.get: the state as it was at an index or a time. A thread of the pool reads the log,
+ * applies it again, and writes the answer: each of these takes long with a large state. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -10,6 +10,7 @@
 #include "net/msgpack.h"
 #include "node/api/handlers.h"
 #include "node/api/private.h"
+#include "node/api/rights.h"
 #include "node/api/table.h"
 #include "node/past.h"
 #include "node/replica.h"
@@ -19,31 +20,25 @@ enum { PAST_EVENTS = 20 };
 struct past_query {
     uv_work_t work; /* Must be first: its pointer is cast to the query. */
     struct api *api;
+    const struct method *method;
     struct rpc_request *request;
     struct past_moment at;
     uint64_t limit;
     enum view_detail detail; /* Of the resources. */
-    uint32_t code;           /* Result of past_read(), as are `cluster` and `why`. */
-    struct cluster *cluster;
+    uint32_t code;           /* Result of past_read(), as is `why`. */
     char *why;
+    struct bytes answer;
 };
 
-static void on_work(uv_work_t *work)
-{
-    struct past_query *q = (struct past_query *)work;
-
-    q->code = past_read(q->api->config.raft_dir, q->at, q->limit, &q->cluster, &q->why);
-}
-
-static void write_past(const struct past_query *q, struct sink *s)
+static void write_past(const struct past_query *q, struct cluster *past, struct sink *s)
 {
     /* The view has no consensus and no executor: they would show the present leader and processes,
      * not those at the requested time. */
-    struct view v = {.cluster = q->cluster, .self = q->api->config.self};
+    struct view v = {.cluster = past, .self = q->api->config.self};
 
     sink_map(s, 6);
-    sink_kv_uint(s, "index", cluster_index(q->cluster));
-    sink_kv_uint(s, "time_ms", cluster_now_ms(q->cluster));
+    sink_kv_uint(s, "index", cluster_index(past));
+    sink_kv_uint(s, "time_ms", cluster_now_ms(past));
     sink_str(s, "nodes");
     view_nodes(&v, s);
     sink_str(s, "groups");
@@ -54,23 +49,30 @@ static void write_past(const struct past_query *q, struct sink *s)
     view_events(&v, 0, PAST_EVENTS, true, s);
 }
 
+static void on_work(uv_work_t *work)
+{
+    struct past_query *q = (struct past_query *)work;
+    struct cluster *past = NULL;
+    struct msgpack_sink m;
+
+    q->code = past_read(q->api->config.raft_dir, q->at, q->limit, &past, &q->why);
+    msgpack_sink_init(&m, &q->answer);
+    if (q->code == 0)
+        write_past(q, past, &m.sink);
+    cluster_free(past);
+}
+
 static void on_work_done(uv_work_t *work, int status)
 {
     struct past_query *q = (struct past_query *)work;
-    struct bytes result = BYTES_INIT;
-    struct msgpack_sink m;
 
-    if (status != 0) {
+    if (status != 0)
         rpc_reply_error(q->request, ERROR_CLUSTER_NODE_SHUTTING_DOWN, "this node is stopping");
-    } else if (q->code != 0) {
+    else if (q->code != 0)
         rpc_reply_error(q->request, q->code, q->why);
-    } else {
-        msgpack_sink_init(&m, &result);
-        write_past(q, &m.sink);
-        rpc_reply(q->request, &result);
-    }
-    bytes_release(&result);
-    cluster_free(q->cluster);
+    else if (!rights_refuse_now(q->api, q->request, q->method))
+        rpc_reply(q->request, &q->answer);
+    bytes_release(&q->answer);
     free(q->why);
     free(q);
 }
@@ -95,6 +97,7 @@ void serve_past(const struct request *r)
     }
     q = xcalloc(1, sizeof *q);
     q->api = r->api;
+    q->method = r->method;
     q->request = r->rpc;
     q->at = at;
     q->detail = detail;
