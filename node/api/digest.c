@@ -9,6 +9,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <utlist.h>
 
 #include "base/digest.h"
 #include "base/error.h"
@@ -17,7 +18,9 @@
 #include "consensus/consensus.h"
 #include "net/msgpack.h"
 #include "node/api/handlers.h"
+#include "node/api/held.h"
 #include "node/api/private.h"
+#include "node/api/rights.h"
 #include "node/api/secrets.h"
 #include "node/replica.h"
 
@@ -26,8 +29,7 @@ enum { STATE_BYTES_MAX = 1 << 30 };
 struct digest_query {
     uv_work_t work;
     struct api *api;
-    struct rpc_request **requests; /* All are answered with this digest. */
-    unsigned request_count;
+    struct held *calls; /* All are answered with this digest. */
     struct forked *forked;
     char node[NAME_BYTES_MAX + 1]; /* "": this node has no name yet. */
     uint64_t position, index, digest, objects;
@@ -74,15 +76,18 @@ static void digest_end(struct digest_query *q)
 {
     struct api *a = q->api;
 
-    free(q->requests);
+    for (struct held *h = q->calls, *next; h != NULL; h = next) {
+        next = h->next;
+        held_free(h);
+    }
     free(q);
     digest_start(a);
 }
 
 static void digest_refuse(struct digest_query *q, uint32_t code, const char *why)
 {
-    for (unsigned i = 0; i < q->request_count; i++)
-        rpc_reply_error(q->requests[i], code, why);
+    for (const struct held *h = q->calls; h != NULL; h = h->next)
+        rpc_reply_error(h->request.rpc, code, why);
     digest_end(q);
 }
 
@@ -102,8 +107,8 @@ static void digest_reply(struct digest_query *q)
     sink_kv_str(&m.sink, "digest", digest);
     sink_kv_str(&m.sink, "bytes", bytes);
     sink_kv_uint(&m.sink, "objects", q->objects);
-    for (unsigned i = 0; i < q->request_count; i++)
-        rpc_reply(q->requests[i], &result);
+    for (const struct held *h = q->calls; h != NULL; h = h->next)
+        rpc_reply(h->request.rpc, &result);
     bytes_release(&result);
     digest_end(q);
 }
@@ -131,6 +136,30 @@ static void digest_make(struct digest_query *q, struct replica *replica)
     digest_reply(q);
 }
 
+/* Refuse the callers that may not have a digest of the state as it is now. A reader knows all that
+ * is digested but the secrets, and could try guesses of these at home. */
+static void digest_judge(struct digest_query *q, const struct cluster *c)
+{
+    bool has_secrets = secrets_are_in(c);
+    struct held *h = q->calls;
+
+    q->calls = NULL;
+    for (struct held *next; h != NULL; h = next) {
+        const struct request *r = &h->request;
+
+        next = h->next;
+        if (has_secrets && cluster_access(c, &r->caller->author) != ACCESS_FULL) {
+            api_refuse(r, ERROR_ACCESS_DENIED,
+                       "the state has secrets, and its digest could give them away: ask with "
+                       "full access");
+        } else if (!rights_refuse_now(q->api, r->rpc, r->method)) {
+            LL_PREPEND(q->calls, h);
+            continue;
+        }
+        held_free(h);
+    }
+}
+
 static void digest_prepare(uv_work_t *work)
 {
     struct digest_query *q = work->data;
@@ -150,6 +179,12 @@ static void digest_begin(uv_work_t *work, int status)
         digest_refuse(q, ERROR_NOT_READY, "this node is stopping");
         return;
     }
+    digest_judge(q, c);
+    if (q->calls == NULL) {
+        forked_free(q->forked);
+        digest_end(q);
+        return;
+    }
     struct view v = api_view(a, c);
     const struct node *self = cluster_node(c, v.self);
     loop_gap_note(a->config.gap, "copying this process for its digest");
@@ -167,23 +202,15 @@ static void digest_begin(uv_work_t *work, int status)
 void serve_digest(const struct request *r)
 {
     struct api *a = r->api;
-    const struct cluster *c = replica_cluster(a->config.replica);
     struct digest_query *q = a->digest_next;
+    struct held *h = held_new(r);
 
-    /* A reader knows all else that is digested, and could try guesses of a secret at home. */
-    if (cluster_access(c, &r->caller->author) != ACCESS_FULL && secrets_are_in(c)) {
-        api_refuse(r, ERROR_ACCESS_DENIED,
-                   "the state has secrets, and its digest could give them away: ask with "
-                   "full access");
-        return;
-    }
     if (q == NULL) {
         q = xcalloc(1, sizeof *q);
         *q = (struct digest_query){.work = {.data = q}, .api = a};
         a->digest_next = q;
     }
-    q->requests = xrealloc(q->requests, (q->request_count + 1) * sizeof(struct rpc_request *));
-    q->requests[q->request_count++] = r->rpc;
+    LL_PREPEND(q->calls, h);
     if (!a->digesting)
         digest_start(a);
 }
