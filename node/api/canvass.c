@@ -2,11 +2,13 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include <utlist.h>
 
 #include "base/clock.h"
 #include "base/error.h"
 #include "base/memory.h"
 #include "net/msgpack.h"
+#include "node/api/limits.h"
 #include "node/api/private.h"
 #include "node/api/rights.h"
 #include "node/peers.h"
@@ -21,11 +23,21 @@ struct question {
     bool to_ask;
 };
 
-struct canvass {
+/* A call of a client. */
+struct asker {
     struct api *api;
     const struct canvass_plan *plan;
     const struct method *method;
     struct rpc_request *request;
+    struct canvass *canvass;
+    struct asker *prev, *next;
+};
+
+struct canvass {
+    struct api *api;
+    const struct canvass_plan *plan;
+    struct asker *askers; /* Those that have no answer yet. The last one frees the canvass. */
+    struct canvass *next;
     uv_timer_t timer; /* Runs while connections are made. */
     uint64_t dial_until_ms;
     unsigned waiting; /* Answers still to come, and 1 for the timer. */
@@ -35,22 +47,50 @@ struct canvass {
     struct arena arena;
 };
 
-static void one_less(struct canvass *c)
+static void begin(struct canvass *c);
+
+static struct canvass *find(struct canvass *c, const struct canvass_plan *plan)
 {
+    while (c != NULL && c->plan != plan)
+        c = c->next;
+    return c;
+}
+
+static void answer(void *data)
+{
+    struct asker *k = data;
+    struct canvass *c = k->canvass;
     struct bytes result = BYTES_INIT;
     struct msgpack_sink m;
 
-    if (--c->waiting > 0)
-        return;
-    if (!rights_refuse_now(c->api, c->request, c->method)) {
+    if (!rights_refuse_now(c->api, k->request, k->method)) {
         msgpack_sink_init(&m, &result);
         c->plan->write_answer(replica_cluster(c->api->config.replica), c->answers, c->count,
                               &m.sink);
-        rpc_reply(c->request, &result);
+        rpc_reply(k->request, &result);
         bytes_release(&result);
     }
+    DL_DELETE(c->askers, k);
+    free(k);
+    if (c->askers != NULL)
+        return;
     arena_release(&c->arena);
     free(c);
+}
+
+static void one_less(struct canvass *c)
+{
+    struct canvass *following = find(c->next, c->plan);
+
+    if (--c->waiting > 0)
+        return;
+    LL_DELETE(c->api->canvasses, c);
+    for (struct asker *k = c->askers, *next; k != NULL; k = next) {
+        next = k->next;
+        limits_defer(k->request, answer, k);
+    }
+    if (following != NULL)
+        begin(following);
 }
 
 /* Keep `encoded` as the answer to `q`, and release it. */
@@ -137,33 +177,48 @@ static void begin(struct canvass *c)
     uv_timer_start(&c->timer, on_timer, 0, DIAL_LOOK_MS);
 }
 
+/* Let `k` take part in the next canvass that begins. */
+static void join(struct asker *k)
+{
+    struct canvass *running = find(k->api->canvasses, k->plan);
+    struct canvass *c = running != NULL ? find(running->next, k->plan) : NULL;
+
+    if (c == NULL) {
+        c = xcalloc(1, sizeof *c);
+        c->api = k->api;
+        c->plan = k->plan;
+        LL_APPEND(k->api->canvasses, c);
+    }
+    k->canvass = c;
+    DL_APPEND(c->askers, k);
+    if (running == NULL)
+        begin(c);
+}
+
 static void on_caught_up(uint32_t code, void *data)
 {
-    struct canvass *c = data;
+    struct asker *k = data;
     char message[READ_FAILURE_BYTES];
 
-    if (code == 0 && !c->api->closing) {
-        begin(c);
+    if (code == 0 && !k->api->closing) {
+        join(k);
         return;
     }
-    code = api_read_failure(c->api, code != 0 ? code : ERROR_CLUSTER_NODE_SHUTTING_DOWN, message,
+    code = api_read_failure(k->api, code != 0 ? code : ERROR_CLUSTER_NODE_SHUTTING_DOWN, message,
                             sizeof message);
-    rpc_reply_error(c->request, code, message[0] != '\0' ? message : NULL);
-    free(c);
+    rpc_reply_error(k->request, code, message[0] != '\0' ? message : NULL);
+    free(k);
 }
 
 void canvass(const struct request *r, const struct canvass_plan *plan)
 {
-    struct canvass *c = xcalloc(1, sizeof *c);
+    struct asker *k = xmalloc(sizeof *k);
 
-    c->api = r->api;
-    c->plan = plan;
-    c->method = r->method;
-    c->request = r->rpc;
+    *k = (struct asker){.api = r->api, .plan = plan, .method = r->method, .request = r->rpc};
     if (value_is_true(r->params, "stale"))
-        begin(c);
+        join(k);
     else
-        relay_read(r->api->config.relay, api_timeout(r->params), on_caught_up, c);
+        relay_read(r->api->config.relay, api_timeout(r->params), on_caught_up, k);
 }
 
 void canvass_write_unanswered(const struct canvass_answer *answers, unsigned count, struct sink *s)

@@ -1,4 +1,8 @@
-/* Serves a read whose answer needs a word from every node. Loop thread. */
+/* Serves a read whose answer needs a word from every node.
+ *
+ * Invariant: at most one canvass of a plan is under way, and the calls that come meanwhile share
+ * the next one. A node answers its peers before all else, so callers must not decide how many
+ * questions it gets. Loop thread. */
 #ifndef HOLDFAST_NODE_API_CANVASS_H
 #define HOLDFAST_NODE_API_CANVASS_H
 
@@ -21,8 +25,8 @@ struct canvass_plan {
                          unsigned count, struct sink *s);
 };
 
-/* Wait for a barrier as any read does, ask the nodes for at most two seconds, and answer `r`.
- * `plan` is borrowed for good. */
+/* Wait for a barrier as any read does, and for the canvass under way. Then ask the nodes for at
+ * most two seconds, and answer `r`. `plan` is borrowed for good. */
 void canvass(const struct request *r, const struct canvass_plan *plan);
 /* Write the pair `unanswered`, with the names of the nodes that have no result. */
 void canvass_write_unanswered(const struct canvass_answer *answers, unsigned count, struct sink *s);

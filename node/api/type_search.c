@@ -46,6 +46,7 @@ static void search_drop(struct search *s)
 {
     if (--s->holds > 0)
         return;
+    s->api->type_searches--;
     bytes_release(&s->description);
     free(s);
 }
@@ -228,6 +229,7 @@ void type_search(struct api *a, const char *name, unsigned limit_ms, type_search
     struct search *s = xcalloc(1, sizeof *s);
     uint64_t now_ms = clock_boot_ms();
 
+    a->type_searches++;
     s->api = a;
     s->holds = 1;
     s->is_known = spelling != NULL;
