@@ -6,6 +6,7 @@ import os
 import pathlib
 import re
 import shutil
+import signal
 from collections.abc import Iterator, Sequence
 from typing import Any
 
@@ -140,3 +141,13 @@ def last_words(rpc: Rpc) -> list[Any]:
 
 def daemon_of(folder: pathlib.Path) -> int:
     return int((folder / "pid").read_text())
+
+
+@contextlib.contextmanager
+def frozen(s: Secured, node: str) -> Iterator[None]:
+    pid = daemon_of(s.dir / node)
+    os.kill(pid, signal.SIGSTOP)
+    try:
+        yield
+    finally:
+        os.kill(pid, signal.SIGCONT)

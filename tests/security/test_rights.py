@@ -3,13 +3,12 @@
 import contextlib
 import os
 import random
-import signal
 import socket
 import subprocess
 
 import msgpack
 import pytest
-from callers import MEMBERS, Secured, answers, daemon_of, last_words, refusal, table
+from callers import MEMBERS, Secured, answers, frozen, last_words, refusal, table
 from harness import BIN, Broken, Refused, wait_for
 from test_clusapi_programs import compile_program
 
@@ -173,16 +172,6 @@ def test_a_group_grants_and_a_denial_wins(s):
     change("access.deny", "gid:4101")
     s.catch_up()
     assert [access(4002, 4100, 4101), access(4002, 4100)] == ["none", "full"]
-
-
-@contextlib.contextmanager
-def frozen(s, node):
-    pid = daemon_of(s.dir / node)
-    os.kill(pid, signal.SIGSTOP)
-    try:
-        yield
-    finally:
-        os.kill(pid, signal.SIGCONT)
 
 
 def test_a_grant_counts_at_once_on_a_node_that_has_not_applied_it(s):

@@ -1,0 +1,111 @@
+"""What a stranger or a reader can make a cluster spend or tell. The tests count; none floods."""
+
+import contextlib
+import pathlib
+
+import pytest
+from callers import MEMBERS, Secured, answers, daemon_of, frozen, refusal
+from harness import Broken, Refused, Rpc
+
+pytestmark = pytest.mark.xdist_group("costs")
+DENIED, TOO_BUSY = 5, 1723
+
+
+@pytest.fixture(scope="module", name="s")
+def secured():
+    with Secured() as s:
+        s.begin()
+        s.reader = s.user("rita")
+        yield s
+
+
+def as_root(s, node):
+    return contextlib.closing(Rpc(s.dir / node / "api.sock"))
+
+
+def position(s, node):
+    """How many entries of the log the node has applied."""
+    return s.root(node, "cluster.digest")["position"]
+
+
+def loop_ms(s, node):
+    """For how long the daemon's loop has run."""
+    return int(pathlib.Path(f"/proc/{daemon_of(s.dir / node)}/schedstat").read_text().split()[0]
+               ) / 1e6
+
+
+@pytest.mark.parametrize("method, params", [
+    ("group.list", {}), ("identity.prove", {"invitation": b"x" * 16}),
+    ("user.join", {"invitation": b"x" * 16, "proof": b"y" * 96})])
+def test_a_stranger_adds_nothing_to_the_log(s, method, params):
+    """Nodes add entries of their own, so one call that adds none is the proof."""
+    leader = s.leader()
+
+    def adds(rpc):
+        before = position(s, leader)
+        assert refusal(rpc, method, **params).code == DENIED
+        return position(s, leader) - before
+
+    s.catch_up()
+    for node in (leader, s.follower()):
+        with s.tcp(node, s.key("foreign")) as rpc:
+            assert any(adds(rpc) == 0 for _ in range(10))
+
+
+def test_a_call_of_too_many_values_is_not_decoded(s):
+    with s.tcp("n1", s.reader) as rpc:
+        assert rpc.call("cluster.get", timeout_ms=[None] * 130_000)
+        with pytest.raises(Broken):
+            rpc.call("cluster.get", timeout_ms=[None] * 132_000)
+    s.wait_for_log("n1", "more than 131072 values")
+
+
+def test_readers_share_the_questions_to_other_nodes(s):
+    """Other nodes answer these questions before all else, so their number must have a bound."""
+    gids, asked, other = range(5000, 5100), "n1", "n2"
+    with as_root(s, asked) as rpc:
+        answers(rpc, [rpc.send("access.grant", name=f"gid:{gid}") for gid in gids])
+    s.catch_up()
+    for uid in range(6000, 6040):
+        with s.local(other, uid, gids) as rpc:
+            rpc.call("cluster.time")
+    with s.tcp(asked, s.reader) as rpc:
+        began = loop_ms(s, other)
+        for _ in range(20):
+            rpc.call("access.list")
+        one_by_one = loop_ms(s, other) - began
+        got = answers(rpc, [rpc.send("access.list") for _ in range(200)])
+        at_once = loop_ms(s, other) - began - one_by_one
+    assert all(len(answer["entries"]) == len(gids) + 1 for answer in got)
+    assert at_once < 2 * one_by_one
+
+
+def test_a_digest_that_waits_does_not_cover_a_new_secret(s):
+    node = s.leader()
+    with s.tcp(node, s.reader) as rpc, as_root(s, node) as root:
+        root.call("group.create", name="g")
+        for _ in range(10):
+            numbers = [rpc.send("cluster.digest")]
+            change = root.send("resource.create", name="r", group="g", type="process",
+                               properties={"CommandLine": "true", "Secrets": ["A=guess-me"]})
+            numbers += [rpc.send("cluster.digest") for _ in range(3)]
+            index = root.answer(change)["index"]
+            for got in answers(rpc, numbers):
+                assert got.code == DENIED if isinstance(got, Refused) else got["index"] < index
+            root.call("resource.delete", name="r")
+        assert rpc.call("cluster.digest")
+
+
+def test_searches_for_types_count_until_all_nodes_have_answered(s):
+    """The last test: a node may lose its lease. A call with little time ends before its search."""
+    node, silent = (name for name in MEMBERS if name != s.leader())
+    with s.tcp(node, s.reader) as rpc:
+        def codes(count, timeout_ms):
+            return {got.code for got in answers(rpc, [
+                rpc.send("type.get", name="ocf:no:such", timeout_ms=timeout_ms)
+                for _ in range(count)])}
+
+        assert TOO_BUSY not in codes(1, 10000)  # It connects the two nodes.
+        with frozen(s, silent):
+            assert TOO_BUSY not in codes(100, 100)
+            assert TOO_BUSY in codes(100, 100)
