@@ -327,6 +327,7 @@ static void forget_since(const struct annals *a, uint64_t index)
     oracle_forget_fencing();
     oracle_forget_level();
     oracle_forget_leaving();
+    oracle_forget_keys();
 }
 
 /* The first command of this epoch that stands in the log after a snapshot, or at the beginning:
@@ -531,6 +532,7 @@ void oracle_init(void)
     oracle_forget_fencing();
     oracle_forget_level();
     oracle_forget_leaving();
+    oracle_forget_keys();
     oracle_forget_calls();
 }
 
