@@ -5,7 +5,7 @@ import pathlib
 
 import pytest
 from callers import MEMBERS, Secured, answers, daemon_of, frozen, refusal
-from harness import Broken, Refused, Rpc
+from harness import Broken, Refused, Rpc, wait_for
 
 pytestmark = pytest.mark.xdist_group("costs")
 DENIED, TOO_BUSY = 5, 1723
@@ -49,7 +49,7 @@ def test_a_stranger_adds_nothing_to_the_log(s, method, params):
     s.catch_up()
     for node in (leader, s.follower()):
         with s.tcp(node, s.key("foreign")) as rpc:
-            assert any(adds(rpc) == 0 for _ in range(10))
+            wait_for(lambda rpc=rpc: adds(rpc) == 0)
 
 
 def test_a_call_of_too_many_values_is_not_decoded(s):
