@@ -133,9 +133,14 @@ static void propose(struct guest *g)
 {
     struct api *a = g->api;
 
-    if (g->claim.kind != PROOF_NONE) {
+    /* Below ACCESS_LEVEL a member may be unable to read an author or a key, and would end. The
+     * cluster is open then, and the new node announces its key later. */
+    if (g->claim.kind != PROOF_NONE &&
+        cluster_level(replica_cluster(a->config.replica)) >= ACCESS_LEVEL) {
         g->cmd.by = guest_author(g);
         g->cmd.join.key = g->tls.key;
+    } else {
+        g->cmd.join.flags &= ~(uint32_t)NODE_JOIN_REPLACE;
     }
     if (g->claim.kind == PROOF_TOKEN)
         g->cmd.join.invitation = guest_invitation(g)->id;
@@ -194,8 +199,7 @@ void serve_join(const struct request *r)
         propose(g);
         return;
     }
-    if (value_is_true(params, "replace") &&
-        cluster_level(replica_cluster(r->api->config.replica)) >= ACCESS_LEVEL)
+    if (value_is_true(params, "replace"))
         g->cmd.join.flags |= NODE_JOIN_REPLACE;
     guest_admit(g, INVITE_NODE, propose);
 }

@@ -31,7 +31,7 @@ class Mixed(Cluster):
 
     def script(self, *args, check=True):
         """`up` and all else that is not of one node: by the first programs."""
-        if self.first == OLD:  # Its clusters are open, and its script has no word for that.
+        if self.first != NEW:  # Its clusters are open, and its script has no word for that.
             args = [word for word in args if word != "--open"]
         return self.of(self.first, *args, check=check)
 
