@@ -49,20 +49,34 @@ static void add_member(struct invite *v, const struct value *node)
         list->count++;
 }
 
+/* Add the node that answers. While no member is up, it may be an evicted one, and in no list. */
+static void add_answering(struct invite *v)
+{
+    struct call call;
+
+    call_init(&call, "identity.get", false);
+    add_member(v, cli_call_quietly(v->cli, &call));
+}
+
 /* Choose the members for the token: those that are not down come first. */
 static int choose_members(struct invite *v)
 {
     const struct value *nodes;
+    bool any_up = false;
     int status = cli_read(v->cli, "node.list", NULL, v->about, &nodes);
 
     for (int down = 0; status == CLI_DONE && nodes->type == VALUE_ARRAY && down <= 1; down++) {
+        if (down && !any_up)
+            add_answering(v);
         for (const struct value *n = nodes->items; n < nodes->items + nodes->len; n++) {
+            bool is_down = value_is_str(value_get(n, "state"), "Down");
             const char *name = "";
 
             value_get_str(n, "name", SIZE_MAX, &name);
+            any_up |= !is_down;
             if (is_for_node(v) && name_equal(name, v->name))
                 v->replaces = true;
-            else if (value_is_str(value_get(n, "state"), "Down") == down)
+            else if (is_down == down)
                 add_member(v, n);
         }
     }

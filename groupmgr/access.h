@@ -102,7 +102,7 @@ typedef void (*access_visitor)(const struct access_entry *e, void *data);
 void cluster_each_entry_of(const struct cluster *c, const struct author *who, access_visitor visit,
                            void *data);
 /* Get the index of the last command that changed an entry, a key of a node, or whether the cluster
- * is secured; 0: none has. */
+ * is secured; 0: none has. As in a fencing token, the number of recoveries is in the high bits. */
 uint64_t cluster_access_index(const struct cluster *c);
 
 /* ------------------------------------------------------------ keys of nodes */

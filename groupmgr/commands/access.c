@@ -29,7 +29,7 @@ uint32_t author_check(const struct cluster *c, const struct command *cmd, struct
         return 0;
     if (cluster_access(c, by) != ACCESS_FULL)
         return refuse(reply, ERROR_ACCESS_DENIED, "%s", author_refusal(c, by, ACCESS_FULL).text);
-    if (c->access.secured && departed_find(c, by->node) != NULL)
+    if (c->access.secured && departed_find(c, by->node) != NULL && !access_needs_gone_nodes(c))
         return refuse(reply, ERROR_ACCESS_DENIED, "node %u was evicted: call a member", by->node);
     return 0;
 }

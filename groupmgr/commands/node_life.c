@@ -95,6 +95,7 @@ static void node_begin(struct cluster *c, struct node_record *n, const struct co
     refusals_forget(c, n); /* The reason why a resource could not come online may be gone. */
     quarantine_consider(c, n);
     node_enter(c, n, n->node.paused ? NODE_PAUSED : NODE_UP, CAUSE_NODE_UP);
+    invitations_review(c); /* See access_needs_gone_nodes(). */
 }
 
 uint32_t apply_node_up(struct cluster *c, const struct command *cmd, struct reply *reply)

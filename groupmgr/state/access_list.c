@@ -9,6 +9,7 @@
 #include "groupmgr/state/departed.h"
 #include "groupmgr/state/event.h"
 #include "groupmgr/state/predicates.h"
+#include "groupmgr/state/transition.h"
 
 bool cluster_is_secured(const struct cluster *c)
 {
@@ -235,12 +236,22 @@ bool node_is_gone(const struct cluster *c, uint32_t id)
     return n != NULL ? node_is_vacant(c, n) : departed_find(c, id) != NULL;
 }
 
-bool author_may_invite(const struct cluster *c, const struct author *who)
+bool access_needs_gone_nodes(const struct cluster *c)
 {
-    return cluster_access(c, who) == ACCESS_FULL && !node_is_gone(c, who->node);
+    for (unsigned i = 0; i < c->node_count; i++)
+        if (node_is_up(c->nodes[i]))
+            return false;
+    return true;
 }
 
-static void invitations_review(struct cluster *c)
+bool author_may_invite(const struct cluster *c, const struct author *who)
+{
+    bool may_be_called = !node_is_gone(c, who->node) || access_needs_gone_nodes(c);
+
+    return cluster_access(c, who) == ACCESS_FULL && may_be_called;
+}
+
+void invitations_review(struct cluster *c)
 {
     for (unsigned at = c->access.invitation_count; at-- > 0;) {
         struct invitation *i = &c->access.invitations[at];
@@ -256,10 +267,15 @@ static void invitations_review(struct cluster *c)
 
 /* -------------------------------------------------------------- the whole */
 
+uint64_t access_index_now(const struct cluster *c)
+{
+    return (uint64_t)(c->epoch - 1) << TOKEN_INDEX_BITS | c->index;
+}
+
 void access_changed(struct cluster *c)
 {
     assert(c->level >= ACCESS_LEVEL);
-    c->access.index = c->index;
+    c->access.index = access_index_now(c);
     c->access.digested = false;
     invitations_review(c);
 }
@@ -281,6 +297,8 @@ void access_keep_only(struct cluster *c, uint32_t self)
     for (unsigned i = a->node_count; i-- > 0;)
         if (a->nodes[i].node != self)
             access_forget_node(c, a->nodes[i].node);
+    if (a->index != 0)
+        access_changed(c); /* The lost log may have had keys that this one never had. */
 }
 
 void access_event(struct cluster *c, enum cause cause, const char *format, ...)

@@ -5,7 +5,8 @@
  * Invariants (access_fault() checks them):
  * - no key is listed twice;
  * - no evicted or vacant node has a key;
- * - the maker of each unused invitation has full access, and called a node that is still a member;
+ * - the maker of each unused invitation has full access, and called a node that is still a member,
+ *   unless no member is up;
  * - below ACCESS_LEVEL all lists are empty, and the cluster is open. */
 #ifndef HOLDFAST_GROUPMGR_STATE_ACCESS_LIST_H
 #define HOLDFAST_GROUPMGR_STATE_ACCESS_LIST_H
@@ -39,9 +40,17 @@ struct invitation *invitation_find(const struct cluster *c, const struct invitat
 /* Append a copy of `i`. Pointers to other invitations become invalid. */
 void invitation_insert(struct cluster *c, const struct invitation *i);
 void invitation_remove(struct cluster *c, struct invitation *i);
+/* Return whether calls through an evicted node count, because no member is up. That node then
+ * leads, and may have the only copy of the state: a member can come back only by its invitation. */
+bool access_needs_gone_nodes(const struct cluster *c);
 /* Return whether `who` may have unused invitations. */
 bool author_may_invite(const struct cluster *c, const struct author *who);
+/* Remove the unused invitations whose makers may no longer invite. */
+void invitations_review(struct cluster *c);
 
+/* Get what cluster_access_index() is after a change by the present command. A recovery may take the
+ * log's index back, and vouchers and logins go by this number: so it is made as a fencing token. */
+uint64_t access_index_now(const struct cluster *c);
 /* Note that an entry, a key of a node or `secured` has changed. Removes the unused invitations of
  * makers that have lost their right by the change. */
 void access_changed(struct cluster *c);

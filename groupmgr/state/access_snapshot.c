@@ -156,7 +156,7 @@ bool access_read(struct cluster *c, struct field_reader *r)
     if (v == NULL)
         return true;
     fields_begin(&lists, v);
-    c->access.index = read_uint(&lists, "index", c->index);
+    c->access.index = read_uint(&lists, "index", access_index_now(c));
     c->access.secured = read_bool(&lists, "secured");
     c->access.opened = read_bool(&lists, "opened");
     return list_read(c, &lists, "entries", entry_read) &&

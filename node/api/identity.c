@@ -71,7 +71,7 @@ void serve_identity(const struct request *r)
     struct sink *s = &m.sink;
 
     msgpack_sink_init(&m, &result);
-    sink_map(s, code == 0 ? 6 : 4);
+    sink_map(s, code == 0 ? 7 : 4);
     sink_kv_str(s, "cluster",
                 cluster_name(c)[0] != '\0' ? cluster_name(c) : a->config.file->cluster);
     sink_kv_bool(s, "secured", rights_are_secured(a));
@@ -82,6 +82,7 @@ void serve_identity(const struct request *r)
     sink_kv_str(s, "kind", author_kind_name(who->kind));
     sink_kv_str(s, "access", code == ERROR_NOT_READY ? NULL : api_access_name(access));
     if (code == 0) {
+        sink_kv_str(s, "address", config_self(a->config.file)->address);
         sink_kv_uint(s, "index", cluster_access_index(c));
         write_nodes(c, s);
     }
