@@ -29,9 +29,10 @@ void keyring_review_vouched(struct keyring *k)
     for (struct vouched *v = k->vouched; v < k->vouched + NODES_MAX; v++) {
         struct voucher again;
 
-        if (v->voucher.node != 0 && (is_listed(&v->voucher.key, &k->now.list) ||
-                                     !chain_leads_to(k, v->chain.data, v->chain.len,
-                                                     v->voucher.node, &v->voucher.key, &again)))
+        if (v->voucher.node != 0 &&
+            (key_list_node_of(&k->now.list, &v->voucher.key) == v->voucher.node ||
+             !chain_leads_to(k, v->chain.data, v->chain.len, v->voucher.node, &v->voucher.key,
+                             &again)))
             v->voucher.node = 0;
     }
 }
@@ -46,6 +47,9 @@ static bool take_vouchers(struct keyring *k, uint32_t id, const struct key_id *k
     if (vouchers == NULL || vouchers->type != VALUE_BIN ||
         !chain_leads_to(k, vouchers->bin, vouchers->len, id, key, &v))
         return false;
+    for (struct vouched *old = k->vouched; old < k->vouched + NODES_MAX; old++)
+        if (key_id_equal(&old->voucher.key, key))
+            old->voucher.node = 0;
     while (place < k->vouched + NODES_MAX - 1 && place->voucher.node != 0)
         place++;
     place->voucher = v;
@@ -54,14 +58,16 @@ static bool take_vouchers(struct keyring *k, uint32_t id, const struct key_id *k
     return true;
 }
 
+/* A voucher counts before the list, since it is newer: a node that is replaced gets a new id, and
+ * may keep the key of [tls]. */
 uint32_t keyring_node_of(const struct keyring *k, const struct key_id *key)
 {
-    uint32_t id = key_list_node_of(&k->now.list, key);
+    uint32_t id = 0;
 
     for (unsigned i = 0; id == 0 && i < NODES_MAX; i++)
         if (key_id_equal(&k->vouched[i].voucher.key, key))
             id = k->vouched[i].voucher.node;
-    return id;
+    return id != 0 ? id : key_list_node_of(&k->now.list, key);
 }
 
 void keyring_write_claim(const struct keyring *k, struct sink *s)
@@ -176,12 +182,13 @@ const char *keyring_refuse(struct keyring *k, uint32_t id, const struct tls_peer
                    "Renew that certificate, and run `holdfast node rekey` there",
                    id, peer->distrust);
     uint32_t holder = keyring_node_of(k, &peer->key);
-    if ((e != NULL && key_entry_has(e, &peer->key)) || (holder == id && id != 0))
+    if ((e != NULL && key_entry_has(e, &peer->key)) || (holder == id && id != 0) ||
+        take_vouchers(k, id, &peer->key, vouchers))
         return NULL;
     if (holder != 0)
         return say(k, "the key %s is that of node %u, not of node %u: look at the addresses",
                    key_id_brief(&peer->key).text, holder, id);
-    if (take_vouchers(k, id, &peer->key, vouchers) || admit_founder(k, id, peer))
+    if (admit_founder(k, id, peer))
         return NULL;
     if (k->config->secret != NULL && keyring_awaits_founder(k, id))
         return say(k,

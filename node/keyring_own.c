@@ -125,6 +125,20 @@ static void obtain_aside(uv_work_t *work)
     r->code = obtain(r->keyring->config, &r->key, &r->why);
 }
 
+/* Let the present key vouch for that of `r`. A chain has room for few vouchers: changes that the
+ * state has not listed would push out the one that the other nodes can follow. */
+static uint32_t rekey_vouch(const struct keyring *k, struct rekey *r)
+{
+    uint32_t self = config_self(k->config)->id;
+    const struct key_entry *e = key_list_find(&k->now.list, self);
+
+    if (e == NULL || key_id_equal(&e->keys[0], tls_key_id(k->now.own)))
+        return vouch(k, r->key, self, &r->vouchers, &r->why);
+    r->why = xstrdup("the cluster has not listed this node's last change of key yet: try again "
+                     "when the node has a quorum");
+    return ERROR_BUSY;
+}
+
 static void obtained(uv_work_t *work, int status)
 {
     struct rekey *r = (struct rekey *)work;
@@ -133,7 +147,7 @@ static void obtained(uv_work_t *work, int status)
     (void)status;
     bytes_append(&r->vouchers, k->now.vouchers.data, k->now.vouchers.len);
     if (r->code == 0 && !key_id_equal(tls_key_id(r->key), tls_key_id(k->now.own)))
-        r->code = vouch(k, r->key, config_self(k->config)->id, &r->vouchers, &r->why);
+        r->code = rekey_vouch(k, r);
     if (r->code != 0) {
         rekey_end(k, r->code, r->why);
         return;

@@ -8,6 +8,7 @@
 
 #include "base/error.h"
 #include "net/msgpack.h"
+#include "net/voucher.h"
 #include "node/key_list.h"
 #include "tests/node/ring.h"
 
@@ -279,6 +280,11 @@ Test(keyring, a_change_of_key_that_breaks_off_leaves_a_key_that_is_taken)
     cr_assert_eq(rekey(&s.rings[2]), 0, "the list names it, and next-key.pem has it");
     cr_assert_not(key_id_equal(&old, key_of(&s.rings[2])));
     cr_assert(takes(&s, &s.rings[2], 2));
+    cr_assert_eq(rekey(&s.rings[2]), ERROR_BUSY, "the state does not list that key yet");
+    cr_assert_eq(apply(&s, (struct command){.kind = COMMAND_NODE_KEYS,
+                                            .node_keys = {2, {*key_of(&s.rings[2])}}}),
+                 0);
+    keyring_follow(s.rings[2].k, s.state);
     cr_assert_neq(rekey(&s.rings[2]), 0, "next-key.pem is the only copy, and is not overwritten");
     teardown(&s);
 }
@@ -310,4 +316,25 @@ Test(keyring, texts_that_are_no_list_are_refused)
 
     for (size_t i = 0; i < sizeof texts / sizeof texts[0]; i++)
         cr_assert_not(key_list_read(texts[i], &list), "%s", texts[i]);
+}
+
+/* A company's certificate may stay when its node is replaced, and the node gets a new id. */
+Test(keyring, a_voucher_moves_a_key_to_the_id_of_a_replaced_node)
+{
+    struct bytes chain = BYTES_INIT;
+    struct stage s;
+
+    setup(&s);
+    come_up(&s, 3);
+    keyring_follow(*s.k, s.state);
+    struct tls_peer peer = {.key = *key_of(&s.rings[3])};
+    struct voucher v = {.key = peer.key, .node = 4, .index = cluster_access_index(s.state) + 1};
+    cr_assert_eq(voucher_append(&chain, &v, keyring_own(s.rings[2].k)), 0);
+    struct value vouchers = {.type = VALUE_BIN, .len = (uint32_t)chain.len, .bin = chain.data};
+    cr_assert_not_null(keyring_refuse(*s.k, 4, &peer, NULL));
+    cr_assert_null(keyring_refuse(*s.k, 4, &peer, &vouchers));
+    cr_assert_null(keyring_refuse(*s.k, 4, &peer, NULL), "a connection is judged again");
+    cr_assert_not_null(keyring_refuse(*s.k, 5, &peer, &vouchers));
+    bytes_release(&chain);
+    teardown(&s);
 }

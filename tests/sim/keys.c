@@ -61,7 +61,7 @@ void keys_secure(struct machine *m, bool on)
 static void rekeyed(uint32_t code, const char *why, void *data)
 {
     (void)data;
-    if (code != 0)
+    if (code != 0 && code != ERROR_BUSY)
         fail("%s cannot change its key: %s", sim.current->machine->name, why);
 }
 
