@@ -151,8 +151,9 @@ static uint32_t take_epoch(const struct config *c, struct data_dir *folder, uint
 static uint32_t found_secured(const struct config *c, const struct own_keys *keys, char **ret_why)
 {
     char *mark = small_file_read(c->data_dir, "found");
+    /* Only the whole text of `--open` makes an open cluster: a power cut may have cut it off. */
     bool wanted = keys->credential->kind != PROOF_NONE ||
-                  (mark != NULL && strncmp(mark, "secured", strlen("secured")) == 0);
+                  (mark != NULL && strcmp(mark, "a cluster is to begin here") != 0);
     uint32_t code = wanted ? keyring_found_secured(keys->keyring) : 0;
 
     free(mark);

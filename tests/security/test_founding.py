@@ -110,3 +110,12 @@ def test_an_authority_stands_in_for_the_secret():
         s.on("n1", "cluster", "set", "JoinSecret=always")
         s.ask_to_join("n4", "n1", tls_section(s, "n4"))
         s.wait_until_up("n4")
+
+
+def test_a_cluster_create_that_was_cut_off_begins_no_open_cluster():
+    with Site() as s:
+        s.run("cluster", "create", "site", "--name", "n1", "--no-start", *s.place("n1"))
+        (s.dir / "n1" / "found").write_text("")
+        s.start("n1")
+        s.wait_until_up("n1")
+        assert_refuses_strangers(s, "n1")
