@@ -1,8 +1,11 @@
 /* `holdfast cluster secure`: shows who would be refused, secures the cluster, or opens it. */
+#include "base/error.h"
 #include "cli/call.h"
 #include "cli/output.h"
 
 enum { DAY_MS = 24 * 3600 * 1000 }; /* Nodes remember their callers for this long. */
+
+static const char DISCORD_REMEDY[] = "give all nodes certificates of one authority, or none [tls]";
 
 static void show_callers(const struct cli *cli, struct arena *a, const struct value *callers)
 {
@@ -60,6 +63,7 @@ static int secure_check(struct cli *cli)
 {
     struct arena *a = &cli->arena;
     const struct value *check, *without_key;
+    const char *discord;
     struct call call;
     int status;
 
@@ -81,6 +85,9 @@ static int secure_check(struct cli *cli)
                 "The cluster cannot be secured yet. No key is listed for %s: a node announces its "
                 "key when it is up at functional level 3.\n",
                 text_value(a, without_key));
+    else if (value_get_str(check, "discord", SIZE_MAX, &discord))
+        fprintf(cli->io->out, "The cluster cannot be secured yet. Node %s: %s.\n", discord,
+                DISCORD_REMEDY);
     else
         fputs("To secure the cluster:  holdfast cluster secure\n", cli->io->out);
     return CLI_DONE;
@@ -91,6 +98,7 @@ int run_cluster_secure(struct cli *cli)
     bool off = cli_has(cli, OPTION_OFF);
     struct change change = {.kind = "cluster", .name = "access"};
     const struct value *check = NULL;
+    const char *discord;
     struct call call;
     int status;
 
@@ -99,10 +107,14 @@ int run_cluster_secure(struct cli *cli)
     if (cli_has(cli, OPTION_CHECK))
         return secure_check(cli);
     /* Ask first: this caller itself may be refused afterwards. */
-    if (!off && !cli_has(cli, OPTION_JSON)) {
+    if (!off) {
         call_init(&call, "cluster.secure", false);
         call_true(&call, "check");
         check = cli_call_quietly(cli, &call);
+    }
+    if (!value_is_true(check, "secured") && value_get_str(check, "discord", SIZE_MAX, &discord)) {
+        cli_report(cli, "cluster secure", ERROR_INVALID_STATE, discord, DISCORD_REMEDY);
+        return CLI_FAILED;
     }
     change.doing = change.done =
         off ? "open; a caller on TCP without a key may do everything" : "secured";
@@ -110,7 +122,8 @@ int run_cluster_secure(struct cli *cli)
     if (off)
         call_true(&call, "off");
     status = cli_change(cli, &call, CLI_DONE, &change);
-    if (status == CLI_DONE && check != NULL && !value_is_true(check, "secured"))
+    if (status == CLI_DONE && check != NULL && !value_is_true(check, "secured") &&
+        !cli_has(cli, OPTION_JSON))
         show_refused(cli, check, "are now");
     return status;
 }

@@ -1,19 +1,23 @@
 /* cluster.secure: secures the cluster, opens it again, or tells who would be refused.
  *
- *   peer.unlisted  -> {watched_ms, callers: [{name, kind, address, uid, calls, ago_ms}…]}: that
- *                     node's callers of the last day that have no access once it is secured */
+ *   peer.unlisted  -> {watched_ms, callers: [{name, kind, address, uid, calls, ago_ms}…], discord}:
+ *                     that node's callers of the last day that have no access once it is secured,
+ *                     and nil or a sentence about a member that it would refuse */
 #include <stdio.h>
 
 #include "base/clock.h"
 #include "base/error.h"
 #include "net/msgpack.h"
+#include "net/tls.h"
 #include "node/api/build.h"
 #include "node/api/canvass.h"
 #include "node/api/handlers.h"
 #include "node/api/private.h"
+#include "node/config.h"
+#include "node/peers.h"
 #include "node/replica.h"
 
-enum { DAY_MS = 24 * 3600 * 1000, CALLERS_MAX = 1000 };
+enum { DAY_MS = 24 * 3600 * 1000, CALLERS_MAX = 1000, DISCORD_BYTES_MAX = 600 };
 
 uint32_t build_secure(struct building *b)
 {
@@ -33,6 +37,25 @@ static bool would_be_refused(const struct cluster *c, const struct sighting *see
            cluster_access_if_secured(c, &seen->who) == ACCESS_NONE;
 }
 
+/* An open cluster refuses no certificate. So its nodes may have different authorities, or only some
+ * have one; secured, they would lose their leases, and perhaps the majority to open it again. */
+static void write_own_discord(const struct api *a, const struct cluster *c, struct sink *s)
+{
+    char text[DISCORD_BYTES_MAX] = "";
+
+    for (const struct node *n = cluster_next_node(c, NULL); n != NULL && text[0] == '\0';
+         n = cluster_next_node(c, n)) {
+        struct rpc_conn *conn = n->id != a->config.self ? peers_get(a->config.peers, n->id) : NULL;
+        const struct tls_peer *peer = conn != NULL ? rpc_conn_tls(conn) : NULL;
+
+        if (peer != NULL && peer->distrust != NULL)
+            snprintf(text, sizeof text,
+                     "%s would refuse %s, whose certificate its authority does not vouch for",
+                     a->config.file->node, n->name);
+    }
+    sink_kv_str(s, "discord", text[0] != '\0' ? text : NULL);
+}
+
 static void write_unlisted(const struct api *a, struct sink *s)
 {
     const struct cluster *c = replica_cluster(a->config.replica);
@@ -41,7 +64,8 @@ static void write_unlisted(const struct api *a, struct sink *s)
 
     for (unsigned i = 0; i < a->seen.count; i++)
         count += would_be_refused(c, a->seen.all[i], now_ms);
-    sink_map(s, 2);
+    sink_map(s, 3);
+    write_own_discord(a, c, s);
     sink_kv_uint(s, "watched_ms", now_ms - a->seen.complete_ms);
     sink_kv_array(s, "callers", count);
     for (unsigned i = 0; i < a->seen.count; i++) {
@@ -127,15 +151,19 @@ static void write_check(const struct cluster *c, const struct canvass_answer *an
 {
     uint64_t watched_ms = DAY_MS, ms;
     uint32_t without_key = 0;
+    const char *discord = NULL;
     const struct node *n;
 
+    for (unsigned i = 0; i < count && discord == NULL; i++)
+        value_get_str(answers[i].result, "discord", DISCORD_BYTES_MAX, &discord);
     for (unsigned i = 0; i < count; i++)
         if (answers[i].result != NULL && value_get_uint(answers[i].result, "watched_ms", &ms) &&
             ms < watched_ms)
             watched_ms = ms;
     for (n = cluster_next_node(c, NULL); n != NULL; n = cluster_next_node(c, n))
         without_key += lacks_key(c, n);
-    sink_map(s, 6);
+    sink_map(s, 7);
+    sink_kv_str(s, "discord", discord);
     sink_kv_bool(s, "secured", cluster_is_secured(c));
     write_callers(answers, count, s);
     sink_kv_array(s, "without_key", without_key);

@@ -126,3 +126,28 @@ def test_a_subject_gets_what_is_granted_to_it():
         c.cli("n1", "access", "deny", entry)
         follow(call("jo", "group.list"))
         assert "has no access" in call("jo", "group.list")
+
+
+@long
+def test_a_cluster_is_not_secured_while_its_nodes_would_refuse_each_other():
+    with Keyed() as c:
+        c.start()
+        wait_for_tls(c)
+        equip(c)
+        c.script("stop", "n2")
+        c.start("n2")
+        wait_for(lambda: is_listed(c, "n2"))
+        wait_for_tls(c)
+        for form in ([], ["--json"]):
+            done = c.cli("n1", *form, "cluster", "secure", check=False)
+            assert done.returncode != 0 and "n2 would refuse n1" in done.stdout + done.stderr
+        assert "n2 would refuse n1" in c.cli("n3", "cluster", "secure", "--check").stdout
+        for n in ("n1", "n3"):
+            c.script("stop", n)
+            c.start(n)
+        wait_for(lambda: is_listed(c, "n1") and is_listed(c, "n3"))
+        wait_for_tls(c)
+        before = lives(c)
+        c.cli("n1", "cluster", "secure")
+        c.cli("n3", "group", "create", "web")
+        assert lives(c) == before
