@@ -20,6 +20,8 @@ SECRET = "correct horse battery staple, and some more"
 class Site:
     """A temporary folder with a folder for each node. Its processes end with its `with` block."""
 
+    profile = "fast"
+
     def __init__(self) -> None:
         self.dir = pathlib.Path(tempfile.mkdtemp(prefix="holdfast-test-"))
         self.ports: dict[str, int] = {}
@@ -61,7 +63,7 @@ class Site:
         data = self.dir / name
         self.config(name).write_text(
             f"[node]\nname = {name}\ndata = {data}\nsocket = {data}/api.sock\nlog = {data}/log\n"
-            f"{node}[cluster]\nname = site\nprofile = fast\n{cluster}")
+            f"{node}[cluster]\nname = site\nprofile = {self.profile}\n{cluster}")
 
     def found(self, name: str, founders: list[str], more: str) -> None:
         peers = " ".join(f"{n}={self.address(n)}" for n in founders)

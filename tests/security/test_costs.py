@@ -14,6 +14,7 @@ DENIED, TOO_BUSY = 5, 1723
 @pytest.fixture(scope="module", name="s")
 def secured():
     with Secured() as s:
+        s.profile = "default"  # Its nodes add four entries a second to the log, not ten.
         s.begin()
         s.reader = s.user("rita")
         yield s
@@ -38,18 +39,19 @@ def loop_ms(s, node):
     ("group.list", {}), ("identity.prove", {"invitation": b"x" * 16}),
     ("user.join", {"invitation": b"x" * 16, "proof": b"y" * 96})])
 def test_a_stranger_adds_nothing_to_the_log(s, method, params):
-    """Nodes add entries of their own, so one call that adds none is the proof."""
+    """Nodes add entries of their own, so ten calls that add fewer than ten are the proof."""
     leader = s.leader()
 
-    def adds(rpc):
+    def adds(node):
         before = position(s, leader)
-        assert refusal(rpc, method, **params).code == DENIED
+        with s.tcp(node, s.key("foreign")) as rpc:
+            for _ in range(10):
+                assert refusal(rpc, method, **params).code == DENIED
         return position(s, leader) - before
 
     s.catch_up()
     for node in (leader, s.follower()):
-        with s.tcp(node, s.key("foreign")) as rpc:
-            wait_for(lambda rpc=rpc: adds(rpc) == 0)
+        wait_for(lambda node=node: adds(node) < 10)
 
 
 def test_a_call_of_too_many_values_is_not_decoded(s):
