@@ -277,8 +277,8 @@ const struct command commands[] = {
      NULL, run_node_evict},
     {"node", "invite", "make a token with which a machine becomes a node", WORD_NEW_GROUP,
      REST_NONE, OPTION_BIT(VALID), 0, invite_notes, run_node_invite},
-    {"node", "rekey", "give a node a new key, and end its old one", WORD_NODE, REST_NONE, 0, 0, NULL,
-     run_node_rekey},
+    {"node", "rekey", "give a node a new key, and end its old one", WORD_NODE, REST_NONE, 0, 0,
+     NULL, run_node_rekey},
     {"node", "join", "make this machine a node of a cluster", WORD_NONE, REST_ADDRESSES,
      OPTION_BIT(NAME) | OPTION_BIT(ADDRESS) | OPTION_BIT(DATA) | OPTION_BIT(CONFIG) |
          OPTION_BIT(WITNESS) | OPTION_BIT(REPLACE) | OPTION_BIT(NO_START) | OPTION_BIT(WAIT) |

@@ -72,7 +72,7 @@ static bool read_answer(const struct value *v, struct joined *ret)
         if (!value_get_u32(&members->items[j.count], "id", &j.members[j.count].id) ||
             !value_get_str(&members->items[j.count], "disk", DISK_BYTES_MAX - 1, &disk))
             return false;
-        strcpy(j.members[j.count].disk, disk); /* Bounded by DISK_BYTES_MAX. */
+        memcpy(j.members[j.count].disk, disk, strlen(disk) + 1);
     }
     *ret = j;
     return true;

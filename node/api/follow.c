@@ -33,6 +33,7 @@ void follow_end(struct connection *c)
         return;
     c->follows = false;
     c->api->follower_count--;
+    /* NOLINTNEXTLINE(clang-analyzer-core.NullDereference): a head is alone, or has a next. */
     DL_DELETE2(c->api->followers, c, prev_follower, next_follower);
 }
 

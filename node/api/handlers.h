@@ -21,7 +21,7 @@ void serve_logs(const struct request *r);   /* resource_logs.c */
 void serve_type(const struct request *r);   /* typed_calls.c */
 void serve_resource_create(const struct request *r);
 void serve_resource_set(const struct request *r);
-void serve_rekey(const struct request *r); /* rekey.c */
+void serve_rekey(const struct request *r);  /* rekey.c */
 void serve_survey(const struct request *r); /* recover.c */
 void serve_recover(const struct request *r);
 void serve_identity(const struct request *r);    /* identity.c */

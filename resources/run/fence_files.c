@@ -55,7 +55,6 @@ static void wake_loop(struct fence_files *f)
     if (!f->closing)
         uv_async_send(&f->wake);
     pthread_mutex_unlock(&f->lock);
-    let_go(f);
 }
 
 static void *read_all(void *data)
@@ -72,6 +71,7 @@ static void *read_all(void *data)
         p->value = secrets_text(&f->secrets, p->name, &f->secrets.arena);
     }
     wake_loop(f);
+    let_go(f);
     return NULL;
 }
 
@@ -143,6 +143,7 @@ struct fence_files *fence_files_read(uv_loop_t *loop, const struct fence_call *c
         return f;
     }
     snprintf(f->secrets.why, sizeof f->secrets.why, "no thread is left to read a secret's file");
+    f->holders--;
     wake_loop(f);
     return f;
 }

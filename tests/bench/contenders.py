@@ -143,7 +143,8 @@ class Holdfast:
         leader = self.leader()
         node = leader if where == "leader" else next(n for n in self.nodes if n != leader)
         way = ["--port", self.port(node)] if over else ["--socket", self.socket(node)]
-        out = output_of([self.build / "tests" / "bench" / "load", *way, *["--tls"] * ("tls" in over),
+        out = output_of([self.build / "tests" / "bench" / "load", *way,
+                         *["--tls"] * ("tls" in over),
                          "--clients", clients, "--call", call, "--seconds", seconds,
                          "--warmup", warmup, "--bytes", BYTES], 60 + seconds)
         return json.loads(out)

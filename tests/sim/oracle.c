@@ -1,8 +1,8 @@
 /* Looks over the shoulder of every cluster_apply() (the linker puts the wrapper
  * below in its place). The first node that applies an index makes history: what
  * it did is judged, and every other node must do the same. */
-#include "tests/sim/keys.h"
 #include "tests/sim/oracle.h"
+#include "tests/sim/keys.h"
 
 #include <assert.h>
 #include <inttypes.h>
