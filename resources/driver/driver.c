@@ -205,6 +205,18 @@ uint32_t driver_stop_ms(const struct driver *d, uint32_t stop_ms)
     return due_ms > from_ms && due_ms - from_ms < stop_ms ? (uint32_t)(due_ms - from_ms) : stop_ms;
 }
 
+bool driver_is_overdue(const struct driver *d)
+{
+    return holds_lease_end_ms(d->holds) != 0 && driver_due_ms(d) == 0;
+}
+
+bool driver_budget_ends_before(const struct driver *d, uint64_t at_ms)
+{
+    uint64_t end_ms = holds_lease_end_ms(d->holds);
+
+    return end_ms != 0 && end_ms + d->budget_ms < at_ms;
+}
+
 /* -------------------------------------------------------------------- orders */
 
 const char *driver_text(struct driver *d, const char *name)

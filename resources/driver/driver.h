@@ -108,6 +108,14 @@ uint64_t driver_due_ms(const struct driver *d);
 /* Get the time for a stop that begins now: `stop_ms`, or less if the budget ends before that. A
  * little of the budget is kept for killing what a stop leaves that runs into its time-out. */
 uint32_t driver_stop_ms(const struct driver *d, uint32_t stop_ms);
+/* Return whether the lease has ended and it is too late to keep the budget: the group may run
+ * elsewhere. A stop is then told DRIVER_HURRY_MS at most, so that it waits for nothing. It is not
+ * killed at that time, or a slow stop would never succeed. The time is not 0: the agent Filesystem
+ * does not even try to unmount in less than 2 s. */
+enum { DRIVER_HURRY_MS = 2000 };
+bool driver_is_overdue(const struct driver *d);
+/* Return whether the lease has ended, and the budget is over before `at_ms` (clock_boot_ms()). */
+bool driver_budget_ends_before(const struct driver *d, uint64_t at_ms);
 
 /* Read a property that the resource came online with; see type_get_text(). The text lives as long
  * as the call. */

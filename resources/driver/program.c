@@ -61,7 +61,7 @@ static bool ends_by(pid_t child, uint64_t end_ms)
 static bool ends_in_time(const struct program *p, pid_t child, uint64_t end_ms, bool *overtaken)
 {
     uint64_t step_ms = p->within_budget != NULL ? BUDGET_LOOK_MS : PROGRESS_MS;
-    uint64_t now_ms, announce_ms = 0, due_ms;
+    uint64_t now_ms, announce_ms = 0;
 
     while (!*overtaken && (now_ms = clock_boot_ms()) < end_ms) {
         if (p->progress != NULL && now_ms >= announce_ms) {
@@ -70,8 +70,8 @@ static bool ends_in_time(const struct program *p, pid_t child, uint64_t end_ms, 
         }
         if (ends_by(child, end_ms - now_ms < step_ms ? end_ms : now_ms + step_ms))
             return true;
-        due_ms = p->within_budget != NULL ? driver_due_ms(p->within_budget) : 0;
-        *overtaken = due_ms != 0 && due_ms < end_ms;
+        *overtaken =
+            p->within_budget != NULL && driver_budget_ends_before(p->within_budget, end_ms);
     }
     return false;
 }

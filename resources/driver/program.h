@@ -23,7 +23,7 @@ struct program {
      * PendingTimeout does not cut a longer `limit_ms` short. */
     const char *progress;
     /* Not NULL: the program is killed as soon as `limit_ms` is seen to reach beyond this driver's
-     * driver_due_ms(), so that the caller can run it again with the time that is left. */
+     * TerminateBudget, so that the caller can run it again with the time that is left. */
     const struct driver *within_budget;
 };
 

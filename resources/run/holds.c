@@ -292,7 +292,7 @@ void holds_describe(int fd, char *text, size_t size)
     else if (hold.kind == HOLD_PROCESS)
         snprintf(text, size, "process %d", (int)hold.process.pid);
     else
-        snprintf(text, size, "%s%s", names[hold.kind], hold.path);
+        snprintf(text, size, "%s%s", names[hold.kind], hold.kind != HOLD_UNDO ? hold.path : "");
 }
 
 /* ------------------------------------------------------------------ programs */

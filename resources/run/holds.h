@@ -64,7 +64,7 @@ struct hold {
         } undo;
         uint8_t reserved[56];
     };
-    char path[HOLD_PATH_BYTES]; /* PERMIT, CGROUP and MOUNT. */
+    char path[HOLD_PATH_BYTES]; /* PERMIT, CGROUP and MOUNT. UNDO: for the driver's own use. */
 };
 
 /* Get the folder of the files, and make it if it is missing. To free. NULL with errno if it cannot

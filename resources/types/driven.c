@@ -21,6 +21,7 @@ enum {
     /* Pause before another guardian tries to end what is still held; doubled each time. */
     AGAIN_MS = 100,
     AGAIN_MS_MAX = 10000,
+    AGAIN_MS_SHORT = 1000, /* See again_ms_max(). */
     NOTE_AFTER_MS = 2000, /* An ending that takes this long says what it waits for. */
 };
 
@@ -88,6 +89,16 @@ static void on_end_step(uv_timer_t *timer)
     uv_timer_start(&h->timer, on_slow_end, h->again_ms < NOTE_AFTER_MS ? NOTE_AFTER_MS : 0, 0);
 }
 
+/* Get the longest pause. The lease may end during a pause, which must not use up the budget. */
+static uint32_t again_ms_max(const struct handler *h)
+{
+    uint32_t part_ms = h->plan.budget_ms / 4;
+
+    if (h->plan.budget_ms == 0 || part_ms > AGAIN_MS_MAX)
+        return AGAIN_MS_MAX;
+    return part_ms > AGAIN_MS_SHORT ? part_ms : AGAIN_MS_SHORT;
+}
+
 /* Report OFFLINE if nothing is held any more; otherwise have another guardian end it. */
 static void end_step(struct handler *h)
 {
@@ -95,8 +106,8 @@ static void end_step(struct handler *h)
 
     uv_timer_start(&h->timer, on_end_step, held ? h->again_ms : 0, 0);
     h->again_ms = h->again_ms == 0 ? AGAIN_MS : h->again_ms * 2;
-    if (h->again_ms > AGAIN_MS_MAX)
-        h->again_ms = AGAIN_MS_MAX;
+    if (h->again_ms > again_ms_max(h))
+        h->again_ms = again_ms_max(h);
 }
 
 void driven_end(struct handler *h, bool tidy, const char *text)

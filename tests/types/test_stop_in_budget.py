@@ -62,3 +62,20 @@ def test_a_stop_that_keeps_to_its_time_out_ends_within_the_budget(fault):
         wait_for(lambda: not node.path("/tmp/script.up").exists(), "the script has terminated")
         if "$monitor" not in fault:
             assert int(node.sh("cat /tmp/script.offline")) <= BUDGET_S * 750
+
+
+def test_a_stop_after_the_budget_is_told_to_hurry_and_may_take_longer():
+    with cluster(1, lease_ms=LEASE_S * 1000) as (node,):
+        node.write(PUPPET_PATH, PUPPET, 0o755)
+        node.write("/tmp/script", SCRIPT.replace("rm script.up", "exit 1"), 0o755)
+        node.sh("""holdfast group create s; holdfast resource create s/s --type script \
+            ScriptFilepath=/tmp/script StopTimeout=100s TerminateBudget=500ms
+            holdfast group online s --wait""")
+        puppet = Puppet(node, "StopTimeout=100s", "TerminateBudget=500ms")
+        puppet.online()
+        puppet.before("stop", """test -e $me.once || { touch $me.once; sleep 1000; }
+            echo $OCF_RESKEY_CRM_meta_timeout >>$me.told; sleep 2.2""")
+        node.sh("systemctl kill --kill-whom=main --signal=STOP holdfastd")
+        wait_for(lambda: not puppet.file("up").exists(), "it is stopped", 30)
+        assert max(map(int, puppet.file("told").read_text().split())) == 2000
+        wait_for(lambda: node.sh("cat /tmp/script.terminate") == "2000", "the script is told", 10)

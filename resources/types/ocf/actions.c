@@ -83,7 +83,7 @@ static void add_request(struct variables *v, const struct instance *in, const st
     struct arena *a = &in->d->call;
 
     add(v, arena_printf(a, META "name=%s", action_name(r->action)));
-    add(v, arena_printf(a, META "timeout=%" PRIu32, r->limit_ms));
+    add(v, arena_printf(a, META "timeout=%" PRIu32, r->told_ms != 0 ? r->told_ms : r->limit_ms));
     add(v, arena_printf(a, META "interval=%" PRIu32, r->recurring ? in->type.looks_alive_ms : 0));
     add(v, arena_printf(a, META "on_node=%s", in->d->node));
     if (r->level != 0)
@@ -145,6 +145,16 @@ static const char *const *environment(const struct instance *in, const struct re
     for (const char **entry = own; *entry != NULL; entry++)
         add(&v, *entry);
     return v.all;
+}
+
+const char *action_parameter(const struct instance *in, const char *name)
+{
+    const char *prefix = arena_printf(&in->d->call, "OCF_RESKEY_%s=", name), *value = "";
+
+    for (const char *const *entry = environment(in, &(struct request){0}); *entry != NULL; entry++)
+        if (strncmp(*entry, prefix, strlen(prefix)) == 0)
+            value = *entry + strlen(prefix);
+    return value;
 }
 
 /* -------------------------------------------------------------- exit statuses */
@@ -210,8 +220,7 @@ struct ending action_run(const struct instance *in, struct request request)
         .environment = environment(in, &request),
         .limit_ms = request.limit_ms,
         .progress = arena_printf(a, "the agent's %s", action),
-        .within_budget =
-            request.action == ACTION_STOP || request.action == ACTION_DEMOTE ? in->d : NULL,
+        .within_budget = request.within_budget ? in->d : NULL,
     };
     struct program_result r;
     struct meaning m;

@@ -36,6 +36,8 @@ struct instance {
 struct request {
     enum action action;
     uint32_t limit_ms;
+    uint32_t told_ms;   /* The time-out that the agent is told; 0: `limit_ms`. */
+    bool within_budget; /* See program.h. */
     bool recurring; /* A monitor of something that should run. Any other monitor is a probe. */
     uint32_t level; /* OCF_CHECK_LEVEL; 0: not set. */
 };
@@ -46,9 +48,11 @@ struct ending {
     enum driver_outcome outcome;
     uint32_t code;
     const char *text; /* Action, status and the agent's reason. Lives as long as the call. */
-    bool overtaken;   /* A stop or demote was killed early: see `within_budget` of program.h. */
+    bool overtaken;   /* The action was killed early, for `within_budget`. */
 };
 
 struct ending action_run(const struct instance *in, struct request request);
+/* Get a parameter as the agent gets it; "" if it is not set. Lives as long as the call. */
+const char *action_parameter(const struct instance *in, const char *name);
 
 #endif

@@ -1,8 +1,9 @@
 /* The driver of OCF agents: turns the monitor's calls into actions of the agent.
  *
- * Only the agent can undo what it has done to the machine. Invariant: a HOLD_UNDO stands from
- * before the first start or promote, or from the taking over, until the agent has said that nothing
- * is left (is_gone()), at a time when no process of an earlier start can still be at work.
+ * Only the agent can undo what it has done to the machine; last_resort.h has two exceptions.
+ * Invariant: a HOLD_UNDO stands from before the first start or promote, or from the taking over,
+ * until the agent has said that nothing is left (is_gone()), at a time when no process of an
+ * earlier start can still be at work.
  *
  * Validation, the probe and the stop of something that was found failed come before the hold. So a
  * resource that was never started cannot keep its group on the node. If such a resource may be
@@ -15,6 +16,7 @@
 #include "resources/driver/secrets.h"
 #include "resources/types/ocf/actions.h"
 #include "resources/types/ocf/commands.h"
+#include "resources/types/ocf/last_resort.h"
 #include "resources/types/ocf/tools.h"
 
 enum {
@@ -111,6 +113,35 @@ static uint32_t stop_ms(void)
     return driver_undo_ms(resource.d, setting("StopTimeout"));
 }
 
+/* Run a stop or a demote for `limit_ms`, or for what the budget leaves. Once the budget is used
+ * up, the group may run elsewhere: end first what can be ended without the agent. */
+static struct ending run_in_budget(enum action action, uint32_t limit_ms)
+{
+    struct request r = {.action = action, .limit_ms = driver_stop_ms(resource.d, limit_ms)};
+
+    if (driver_is_overdue(resource.d)) {
+        r.limit_ms = limit_ms;
+        r.told_ms = limit_ms < DRIVER_HURRY_MS ? limit_ms : DRIVER_HURRY_MS;
+        last_resort_end(&resource);
+    } else {
+        r.within_budget = true;
+        last_resort_hold(&resource);
+    }
+    return action_run(&resource, r);
+}
+
+/* Probe after a stop. A probe that hangs must not use up the budget of a lease that ends
+ * meanwhile. */
+static struct ending probe_after_stop(void)
+{
+    struct request r = {.action = ACTION_MONITOR,
+                        .limit_ms = setting("MonitorTimeout"),
+                        .within_budget = holds_lease_end_ms(resource.d->holds) == 0};
+
+    last_resort_end(&resource);
+    return action_run(&resource, r);
+}
+
 /* Demote and stop within one StopTimeout, which is the default TerminateBudget; then probe. The
  * stop follows a demote that has failed, too.
  *
@@ -120,21 +151,24 @@ static uint32_t stop_ms(void)
  */
 static struct stop stop(bool promoted)
 {
-    uint32_t limit_ms = driver_stop_ms(resource.d, stop_ms());
+    uint32_t limit_ms = stop_ms();
     struct stop s;
 
     holds_note_timely_stop(resource.d->holds, true);
     if (promoted) {
+        uint32_t half_ms = driver_stop_ms(resource.d, limit_ms) / 2;
         uint64_t begin_ms = clock_boot_ms(), taken_ms;
 
-        run(ACTION_DEMOTE, limit_ms / 2);
+        run_in_budget(ACTION_DEMOTE, half_ms);
         taken_ms = clock_boot_ms() - begin_ms;
-        limit_ms -= taken_ms < limit_ms / 2 ? (uint32_t)taken_ms : limit_ms / 2;
+        limit_ms -= taken_ms < half_ms ? (uint32_t)taken_ms : half_ms;
     }
-    do
-        s.stop = run(ACTION_STOP, driver_stop_ms(resource.d, limit_ms));
-    while (s.stop.overtaken);
-    s.probe = probe();
+    do {
+        do
+            s.stop = run_in_budget(ACTION_STOP, limit_ms);
+        while (s.stop.overtaken);
+        s.probe = probe_after_stop();
+    } while (s.probe.overtaken);
     holds_note_timely_stop(resource.d->holds, false);
     return s;
 }
@@ -317,6 +351,7 @@ static bool hold(struct driver *d)
     struct hold undo = {.kind = HOLD_UNDO};
 
     undo.undo.limit_ms = limit_ms < UINT32_MAX ? (uint32_t)limit_ms : UINT32_MAX;
+    last_resort_prepare(&resource, &undo);
     return holds_take(d->holds, &undo);
 }
 

@@ -40,6 +40,8 @@ static uint32_t time_for(const struct driver *d, const char *verb, uint32_t limi
 {
     uint64_t now_ms = clock_boot_ms(), due_ms = driver_due_ms(d), kill_ms;
 
+    if (driver_is_overdue(d) && (strcmp(verb, "terminate") == 0 || strcmp(verb, "offline") == 0))
+        return limit_ms < DRIVER_HURRY_MS ? limit_ms : DRIVER_HURRY_MS;
     if (strcmp(verb, "terminate") == 0)
         return driver_stop_ms(d, limit_ms);
     if (strcmp(verb, "offline") != 0 || due_ms == 0)

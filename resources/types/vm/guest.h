@@ -9,7 +9,7 @@
 
 #include "resources/driver/driver.h"
 #include "resources/types/vm/connection.h"
-#include "resources/types/vm/qemu.h"
+#include "resources/driver/qemu.h"
 #include "resources/types/vm/state.h"
 
 struct guest {

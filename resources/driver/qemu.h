@@ -1,6 +1,6 @@
 /* The process of a guest. Nothing here asks libvirtd, so all of it works while libvirtd hangs. */
-#ifndef HOLDFAST_RESOURCES_VM_QEMU_H
-#define HOLDFAST_RESOURCES_VM_QEMU_H
+#ifndef HOLDFAST_RESOURCES_DRIVER_QEMU_H
+#define HOLDFAST_RESOURCES_DRIVER_QEMU_H
 
 #include "resources/run/holds.h"
 

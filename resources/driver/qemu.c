@@ -1,4 +1,4 @@
-#include "resources/types/vm/qemu.h"
+#include "resources/driver/qemu.h"
 
 #include <fcntl.h>
 #include <limits.h>

@@ -1,0 +1,128 @@
+#include "resources/types/ocf/last_resort.h"
+
+#include <arpa/inet.h>
+#include <ifaddrs.h>
+#include <net/if.h>
+
+#include "resources/driver/qemu.h"
+#include "resources/run/hold_address.h"
+#include "resources/types/ocf/files.h"
+
+static bool is_agent(const struct instance *in, const char *name)
+{
+    return strcmp(in->agent.provider, "heartbeat") == 0 && strcmp(in->agent.name, name) == 0;
+}
+
+static bool begins_with(const char *text, const char *prefix)
+{
+    return strncmp(text, prefix, strlen(prefix)) == 0;
+}
+
+/* -------------------------------------------------------------- VirtualDomain */
+
+/* Return whether the guest is one of this machine's QEMU, and not of Xen, LXC or another host. */
+static bool is_local_qemu(const char *uri)
+{
+    return uri[0] == '\0' || begins_with(uri, "qemu:///system") ||
+           begins_with(uri, "qemu+unix:///system");
+}
+
+void last_resort_prepare(const struct instance *in, struct hold *undo)
+{
+    const char *xml, *name;
+
+    if (!is_agent(in, "VirtualDomain") || !is_local_qemu(action_parameter(in, "hypervisor")))
+        return;
+    /* The agent, too, takes the name from the text without parsing it. */
+    xml = file_read(action_parameter(in, "config"), &in->d->call);
+    name = xml != NULL ? strstr(xml, "<name>") : NULL;
+    if (name == NULL)
+        return;
+    name += strlen("<name>");
+    snprintf(undo->path, sizeof undo->path, "%.*s", (int)strcspn(name, "<"), name);
+}
+
+static bool find_guest(const struct instance *in, const char *name, struct hold *ret)
+{
+    struct qemu q;
+
+    if (name[0] == '\0' || qemu_find(action_parameter(in, "hypervisor"), name, &q) != QEMU_FOUND)
+        return false;
+    *ret = q.hold;
+    qemu_close(&q);
+    return true;
+}
+
+/* -------------------------------------------------------------------- IPaddr2 */
+
+static const uint8_t *bytes_of(const struct sockaddr *address)
+{
+    if (address->sa_family == AF_INET)
+        return (const uint8_t *)&((const struct sockaddr_in *)(const void *)address)->sin_addr;
+    return (const uint8_t *)&((const struct sockaddr_in6 *)(const void *)address)->sin6_addr;
+}
+
+/* Get the index of an interface. An IPv4 address may name it with a label, as in "eth0:web". */
+static uint32_t interface_of(const char *label, struct arena *a)
+{
+    return if_nametoindex(arena_strndup(a, label, strcspn(label, ":")));
+}
+
+/* Find the address on `nic`. Without a `nic`, pass over the loopback interface: with lvs_support
+ * the agent's stop leaves the address there on purpose. */
+static bool find_address(const struct instance *in, struct hold *ret)
+{
+    const char *ip = action_parameter(in, "ip"), *nic = action_parameter(in, "nic");
+    struct arena *a = &in->d->call;
+    struct ifaddrs *all, *one;
+
+    memset(ret, 0, sizeof *ret);
+    ret->kind = HOLD_ADDRESS;
+    ret->address.family = strchr(ip, ':') != NULL ? AF_INET6 : AF_INET;
+    if (action_parameter(in, "network_namespace")[0] != '\0' ||
+        inet_pton(ret->address.family, ip, ret->address.bytes) != 1 || getifaddrs(&all) != 0)
+        return false;
+    for (one = all; one != NULL && ret->address.interface == 0; one = one->ifa_next) {
+        if (one->ifa_addr == NULL || one->ifa_addr->sa_family != ret->address.family ||
+            memcmp(bytes_of(one->ifa_addr), ret->address.bytes, hold_address_len(ret)) != 0)
+            continue;
+        if (nic[0] != '\0' ? interface_of(one->ifa_name, a) != interface_of(nic, a)
+                           : (one->ifa_flags & IFF_LOOPBACK) != 0)
+            continue;
+        ret->address.interface = interface_of(one->ifa_name, a);
+        for (size_t i = 0; i < hold_address_len(ret); i++)
+            ret->address.prefix_len += (uint8_t)__builtin_popcount(bytes_of(one->ifa_netmask)[i]);
+    }
+    freeifaddrs(all);
+    return ret->address.interface != 0;
+}
+
+/* --------------------------------------------------------------------- ending */
+
+static bool find(const struct instance *in, struct hold *ret)
+{
+    struct hold undo;
+
+    if (holds_lease_end_ms(in->d->holds) == 0 || !holds_find(in->d->holds, HOLD_UNDO, &undo))
+        return false;
+    return is_agent(in, "IPaddr2") ? find_address(in, ret) : find_guest(in, undo.path, ret);
+}
+
+void last_resort_hold(const struct instance *in)
+{
+    struct hold hold;
+
+    if (find(in, &hold))
+        holds_take(in->d->holds, &hold);
+}
+
+void last_resort_end(const struct instance *in)
+{
+    struct hold hold;
+
+    if (!find(in, &hold) || !holds_take(in->d->holds, &hold))
+        return;
+    holds_end_quickly(in->d->holds);
+    driver_log("the lease has ended, and the agent has not stopped it: %s",
+               hold.kind == HOLD_PROCESS ? "killing the guest's QEMU" : "removing the address");
+}
