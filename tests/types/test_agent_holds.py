@@ -74,6 +74,21 @@ def test_a_guest_that_obeys_still_shuts_down_in_order():
         assert guest.console()[-1] == "goodbye"
 
 
+@needs_guests
+def test_a_guest_whose_config_is_unreadable_is_not_taken_for_stopped():
+    with cluster(1) as nodes:
+        guest, resource = deaf_guest(nodes)
+        nodes[0].sh(f"mv {guest.xml} /tmp/away")
+        nodes[0].holdfast("resource", "offline", resource.name)
+        wait_for(lambda: resource.state() in ("Offline", "Failed") or
+                 nodes[0].holdfast("resource", "logs", resource.name).count("still runs") > 1,
+                 "the stop is believed or repeated", 30)
+        assert resource.state() not in ("Offline", "Failed") and guest.pids(nodes[0])
+        nodes[0].sh(f"mv /tmp/away {guest.xml}")
+        wait_for(lambda: resource.state() in ("Offline", "Failed"), "it has ended", 60)
+        assert not guest.pids(nodes[0])
+
+
 def test_an_address_is_gone_before_its_group_leaves_although_the_agent_hangs():
     with cluster(3, lease_ms=LEASE_S * 1000) as (n1, n2, _):
         n1.write("/tmp/ip", '#!/bin/sh\ntest -e /tmp/hang && sleep 1000\nexec ip "$@"\n', 0o755)

@@ -19,6 +19,8 @@
 #include "resources/types/ocf/last_resort.h"
 #include "resources/types/ocf/tools.h"
 
+#define GUEST_RUNS "the guest's QEMU still runs after a stop that succeeded: is `config` readable?"
+
 enum {
     LEVEL_HOST = 10, /* With this OCF_CHECK_LEVEL, validate-all also checks the machine. */
     /* Pause before the clean-up repeats a stop that has failed; doubled each time. */
@@ -106,6 +108,7 @@ static bool is_refusal(struct ending e)
 
 struct stop {
     struct ending stop, probe;
+    bool guest_runs; /* Seen after the probe, without the agent. */
 };
 
 static uint32_t stop_ms(void)
@@ -169,6 +172,9 @@ static struct stop stop(bool promoted)
         while (s.stop.overtaken);
         s.probe = probe_after_stop();
     } while (s.probe.overtaken);
+    s.guest_runs = last_resort_sees_guest(&resource);
+    if (s.guest_runs && s.stop.status == OCF_SUCCESS)
+        driver_log("%s", GUEST_RUNS);
     holds_note_timely_stop(resource.d->holds, false);
     return s;
 }
@@ -176,6 +182,8 @@ static struct stop stop(bool promoted)
 /* A stop that has succeeded is believed, unless the probe contradicts it. */
 static bool is_gone(struct stop s)
 {
+    if (s.guest_runs)
+        return false;
     return s.probe.status == OCF_NOT_RUNNING ||
            (s.stop.status == OCF_SUCCESS && !runs(s.probe) && !is_promoted(s.probe));
 }
@@ -184,6 +192,8 @@ static const char *why_not_gone(struct stop s)
 {
     if (s.stop.status != OCF_SUCCESS)
         return s.stop.text;
+    if (s.guest_runs)
+        return GUEST_RUNS;
     return arena_printf(&resource.d->call, "it still runs after a stop that succeeded: %s",
                         s.probe.text);
 }

@@ -126,3 +126,11 @@ void last_resort_end(const struct instance *in)
     driver_log("the lease has ended, and the agent has not stopped it: %s",
                hold.kind == HOLD_PROCESS ? "killing the guest's QEMU" : "removing the address");
 }
+
+bool last_resort_sees_guest(const struct instance *in)
+{
+    struct hold undo, guest;
+
+    return !holds_find(in->d->holds, HOLD_PROCESS, NULL) &&
+           holds_find(in->d->holds, HOLD_UNDO, &undo) && find_guest(in, undo.path, &guest);
+}

@@ -17,5 +17,8 @@ void last_resort_prepare(const struct instance *in, struct hold *undo);
 void last_resort_hold(const struct instance *in);
 /* Like last_resort_hold(), and end it at once. */
 void last_resort_end(const struct instance *in);
+/* Return whether the guest's QEMU runs and is not being ended. VirtualDomain calls a guest stopped
+ * whose `config` it cannot read. */
+bool last_resort_sees_guest(const struct instance *in);
 
 #endif
