@@ -17,6 +17,7 @@ static const struct {
     {"log", "logs"},        {"migrate", "move"},  {"relocate", "move"},  {"failover", "move"},
     {"drain", "pause"},     {"standby", "pause"}, {"unpause", "resume"}, {"unstandby", "resume"},
     {"edit", "set"},        {"configure", "set"}, {"modify", "set"},     {"abort", "cancel"},
+    {"online", "resume"},
 };
 
 struct found {
@@ -51,6 +52,8 @@ const char *habit_text(struct arena *a, const char *noun, const char *word)
 
     if (strcmp(word, "cleanup") == 0)
         return "; `holdfast group online GROUP` forgets failures and starts what has failed";
+    if (strcmp(word, "ban") == 0)
+        return "; `holdfast resource owners RESOURCE remove NODE` keeps its group off a node";
     find_verb(a, noun, word, &f);
     for (size_t i = 0; i < sizeof habits / sizeof habits[0] && f.count == 0; i++)
         if (strcmp(habits[i].there, word) == 0)
