@@ -34,8 +34,8 @@ const char *copy_services(struct arena *a, const struct value *copy)
 
     if (copy_runs_services(copy))
         return arena_printf(a,
-                            "node %s itself still runs services: it ends them when its lease is "
-                            "over",
+                            "node %s itself still runs services: it stops them once its lease is "
+                            "over, which may take their TerminateBudget",
                             node);
     if (!value_is_true(copy, "had_services"))
         return arena_printf(a, "node %s itself runs no services", node);

@@ -66,8 +66,7 @@ static void plan_owner(struct story *s)
     plan_add(
         s, s->group, "ending_at_ms",
         arena_printf(s->a,
-                     "the TerminateBudget of %s on %s is over, so it has certainly ended there, "
-                     "and another node may start it",
+                     "the TerminateBudget of %s on %s is over, and another node may start it",
                      text_field(s->a, s->group, "ending_resource"), owner));
     plan_quarantines(s);
 }

@@ -50,11 +50,24 @@ static void set_trouble(struct daemon *d, enum trouble_kind kind, char *text)
     free(text);
 }
 
-/* Tell the other nodes if a resource that cannot be ended keeps this node down. A node that is down
- * reports nothing to the state. */
-static void tell_of_obstacle(struct daemon *d)
+/* Get the words for resources that run elsewhere while they have not ended here; to free. */
+static char *doubled_text(const struct daemon *d)
+{
+    unsigned count;
+    const struct resource *r = executor_doubled(d->executor, &count);
+    const struct node *owner =
+        r != NULL ? cluster_node(replica_cluster(d->replica), r->group->owner) : NULL;
+
+    if (owner == NULL)
+        return xstrdup("");
+    return xasprintf("resource %s may be running twice, there and on %s%s; ", r->name, owner->name,
+                     count > 1 ? ", and so may others" : "");
+}
+
+void daemon_tell_of_obstacle(struct daemon *d)
 {
     uint64_t id;
+    char *doubled;
     const char *obstacle = d->lost ? executor_obstacle(d->executor, &id) : NULL;
     const struct resource *r;
 
@@ -63,16 +76,18 @@ static void tell_of_obstacle(struct daemon *d)
         return;
     }
     r = cluster_resource(replica_cluster(d->replica), id);
+    doubled = doubled_text(d);
     set_trouble(d, TROUBLE_ENDING,
-                xasprintf("it comes up again once it has ended resource %s; read the resource's "
+                xasprintf("%sit comes up again once it has ended resource %s; read the resource's "
                           "log there and mend the cause, or reboot the node. The end %s",
-                          r != NULL ? r->name : "(deleted)", obstacle));
+                          doubled, r != NULL ? r->name : "(deleted)", obstacle));
+    free(doubled);
 }
 
 /* Join again after this node was down, once nothing of its old incarnation runs any more. */
 static void join_when_idle(struct daemon *d)
 {
-    tell_of_obstacle(d);
+    daemon_tell_of_obstacle(d);
     if (!d->lost || d->stop != NULL || !monitor_is_ready(d->monitor) ||
         !executor_is_idle(d->executor))
         return;

@@ -50,5 +50,8 @@ void daemon_on_expelled(const char *message, void *data);
 void daemon_on_forgotten(const char *message, void *data);
 /* Handle the end of this node's life: rejoin once no resource of that life runs. */
 void daemon_on_lost(void *data);
+/* Tell the other nodes if a resource that cannot be ended keeps this node down, and if it runs
+ * elsewhere meanwhile. A node that is down reports nothing to the state. */
+void daemon_tell_of_obstacle(struct daemon *d);
 
 #endif

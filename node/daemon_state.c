@@ -247,6 +247,8 @@ static void on_applied(void *data)
     relay_on_applied(d->relay);
     pulse_on_applied(d->pulse);
     begin_anew_if_leaving(d);
+    if (d->lost)
+        daemon_tell_of_obstacle(d);
     catalog_on_state(d->catalog, d->incarnation);
     fence_look(d->fence);
     if (d->stop != NULL)

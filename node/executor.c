@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/clock.h"
 #include "base/error.h"
 #include "base/log.h"
 #include "base/memory.h"
@@ -60,6 +61,8 @@ static void local_set(struct executor *x, const struct monitor_resource *m)
 {
     struct local *l = local_get(x, m->id);
 
+    if (local_runs(l)) /* The last such report is that of its end. */
+        x->last_end_ms = clock_boot_ms();
     if (l->operation != m->operation)
         l->embedded_told = TOLD_NOTHING;
     l->operation = m->operation;
@@ -493,6 +496,7 @@ void executor_on_ready(struct executor *x, struct monitor *m,
                        const struct monitor_resource *resources, unsigned count)
 {
     x->monitor = m;
+    x->last_end_ms = clock_boot_ms(); /* A monitor is ready once it has ended all leftovers. */
     forget_states(x, false);
     for (unsigned i = 0; i < count; i++)
         local_set(x, &resources[i]);
@@ -609,6 +613,29 @@ const char *executor_obstacle(const struct executor *x, uint64_t *ret_resource)
         return l->obstacle;
     }
     return NULL;
+}
+
+const struct resource *executor_doubled(const struct executor *x, unsigned *ret_count)
+{
+    const struct resource *found = NULL;
+
+    *ret_count = 0;
+    for (const struct local *l = x->locals; x->obstacles > 0 && l != NULL; l = l->hh.next) {
+        const struct resource *r =
+            l->obstacle != NULL ? cluster_resource(executor_state(x), l->id) : NULL;
+
+        if (r == NULL || r->group->owner == x->self || r->state == RESOURCE_OFFLINE ||
+            r->state == RESOURCE_FAILED)
+            continue;
+        found = found != NULL ? found : r;
+        ++*ret_count;
+    }
+    return found;
+}
+
+uint64_t executor_last_end_ms(const struct executor *x)
+{
+    return x->monitor != NULL ? x->last_end_ms : 0;
 }
 
 long executor_pid(const struct executor *x, uint64_t resource)

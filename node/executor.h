@@ -60,6 +60,8 @@ void executor_look_at_all(struct executor *x);
 /* End everything that the monitor runs; executor_is_idle() tells when that is done. */
 void executor_terminate_all(struct executor *x);
 bool executor_is_idle(struct executor *x);
+/* Get a time, by clock_boot_ms(), since which no resource has ended here; 0: not known. */
+uint64_t executor_last_end_ms(const struct executor *x);
 
 /* Stop in order without the cluster: take all resources that run here offline, dependents first.
  * From now on the executor ignores what the state says. */
@@ -71,6 +73,9 @@ void executor_try_watchdog(const struct executor *x, monitor_trial_done done, vo
 /* Get what the end of some resource here waits for, and that resource's id; NULL: no end waits.
  * Borrowed until the monitor next reports. */
 const char *executor_obstacle(const struct executor *x, uint64_t *ret_resource);
+/* Get a resource whose end waits here although the state has it running on another node, and the
+ * number of such resources; NULL if there is none. */
+const struct resource *executor_doubled(const struct executor *x, unsigned *ret_count);
 
 /* Process id of a resource's main process here; 0 if there is none. */
 long executor_pid(const struct executor *x, uint64_t resource);

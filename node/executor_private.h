@@ -76,6 +76,7 @@ struct executor {
     unsigned obstacles;             /* Number of locals whose end waits for something. */
     uint64_t running;               /* A resource that ran at the last executor_is_idle(); 0:
                                      * none. */
+    uint64_t last_end_ms;           /* See executor_last_end_ms(). */
     struct queued_report queue[REPORTS_PER_COMMAND_MAX];
     unsigned queued;
     struct looks looks; /* Looks that are not made yet. */

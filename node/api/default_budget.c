@@ -91,6 +91,21 @@ static void warn_long(struct building *b, const struct type *type, uint32_t budg
                                measure_text(a, &in_ms, budget_ms), b->cmd.name, shorter));
 }
 
+/* Warn of a type whose work only its agent or script can undo. */
+static void warn_unfenced(struct building *b, const struct type *type)
+{
+    if (!type_is_member(type->name) && type != type_find("script"))
+        return;
+    build_warn(b, arena_printf(&b->arena,
+                               "if the stop of %s fails on a node that is cut off, its group starts "
+                               "elsewhere all the same: only fencing (FencingRequired, SelfFencing) "
+                               "covers that in every case%s",
+                               b->cmd.name,
+                               name_equal(type->name, "ocf:heartbeat:VirtualDomain")
+                                   ? "; for a guest of QEMU the type `vm` is safer"
+                                   : ""));
+}
+
 void build_budget(struct building *b, const struct type *former, const struct type *type,
                   const struct resource *r)
 {
@@ -104,6 +119,8 @@ void build_budget(struct building *b, const struct type *former, const struct ty
     if (cluster_level(replica_cluster(b->api->config.replica)) <
         property_level(OBJECT_RESOURCE, budget_property()->name))
         return;
+    if (r == NULL)
+        warn_unfenced(b, type);
     if (given != NULL) {
         if (given->type == PROPERTY_DWORD && given->dword < after_ms)
             warn_too_short(b, type, after_ms, given->dword);

@@ -18,20 +18,23 @@ static bool has_services(const struct cluster *c, uint32_t node)
     return false;
 }
 
-/* Get the wall-clock time by which the monitor had ended all services of this node. The time is one
+/* Get the wall-clock time by which the monitor had ended all services of this node. That is one
  * lease after the last entry arrived, because this node asked for its last renewal before that
- * entry arrived. Returns 0 if the time is in the future, or is unknown because this process has
- * applied no entry. */
+ * entry arrived; or later, if a service has used its TerminateBudget. Returns 0 if the time is in
+ * the future, or is unknown because this process has applied no entry or has no monitor. */
 static uint64_t ended_by_ms(const struct view *v, uint64_t heard_ms, uint64_t now_ms)
 {
     const struct node *self = cluster_node(v->cluster, v->self);
     uint64_t lease_ms = self != NULL ? self->life.lease_ms : 0;
+    uint64_t end_ms = v->executor != NULL ? executor_last_end_ms(v->executor) : 0;
 
     if (lease_ms == 0 && v->config != NULL)
         lease_ms = v->config->timing.lease_ms;
-    if (heard_ms == 0 || lease_ms == 0 || heard_ms + lease_ms > now_ms)
+    if (heard_ms == 0 || lease_ms == 0 || end_ms == 0 || heard_ms + lease_ms > now_ms)
         return 0;
-    return clock_wall_ms() - (now_ms - heard_ms - lease_ms);
+    if (end_ms < heard_ms + lease_ms)
+        end_ms = heard_ms + lease_ms;
+    return clock_wall_ms() - (now_ms - end_ms);
 }
 
 static const char *name_or_configured(const char *name, const char *configured)

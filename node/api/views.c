@@ -361,12 +361,22 @@ static void why_begin(const struct view *v, const char *kind, uint32_t more, str
     sink_kv_uint(s, "now_ms", cluster_now_ms(v->cluster));
 }
 
+/* Return whether `g` has left `n` because that was declared down: at once, or after a wait for its
+ * TerminateBudget or its fencing. In the second case `n` matters only while it stays down. */
+static bool is_former(const struct group *g, const struct node *n)
+{
+    if (n->lapse.down_index == 0 || n->id == g->owner)
+        return false;
+    return n->lapse.down_index == g->placement.why.index ||
+           (n->id == g->placement.from && n->state == NODE_DOWN &&
+            n->lapse.down_index < g->placement.why.index);
+}
+
 static void view_former(const struct view *v, const struct group *g, struct sink *s)
 {
     const struct node *n = cluster_next_node(v->cluster, NULL);
 
-    while (n != NULL && (n->lapse.down_index == 0 || n->id == g->owner ||
-                         n->lapse.down_index != g->placement.why.index))
+    while (n != NULL && !is_former(g, n))
         n = cluster_next_node(v->cluster, n);
     if (n == NULL) {
         sink_nil(s);

@@ -705,7 +705,7 @@ Test(policy, why_says_what_is_waited_for_and_until_when)
          ": the quarantine of n2 is over, and the group may go there"},
         {WEB_WAITS(
              "\"state\":\"Pending\",\"ending_at_ms\":1700100004000,\"ending_resource\":\"db\"", ""),
-         ": the TerminateBudget of db on n1 is over, so it has certainly ended there"},
+         ": the TerminateBudget of db on n1 is over, and another node may start it"},
     };
 
     for (size_t i = 0; i < sizeof waits / sizeof waits[0]; i++) {

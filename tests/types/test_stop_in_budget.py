@@ -1,5 +1,7 @@
 """After the end of the lease, agents and scripts are told the time that they really have."""
+import json
 import os
+import time
 
 import pytest
 from hosts import DATA, cluster, wait_for
@@ -26,6 +28,11 @@ def stubborn(node, stop_s):
     puppet = Puppet(node, f"StopTimeout={stop_s}s", f"TerminateBudget={BUDGET_S}s")
     puppet.before("stop", STUBBORN)
     return puppet
+
+
+def copy_of(node):
+    return json.loads(node.machine.try_run("holdfast", "--json", "cluster", "status",
+                                           "--stale").stdout)["copy"]
 
 
 def seconds(uptime):
@@ -79,3 +86,33 @@ def test_a_stop_after_the_budget_is_told_to_hurry_and_may_take_longer():
         wait_for(lambda: not puppet.file("up").exists(), "it is stopped", 30)
         assert max(map(int, puppet.file("told").read_text().split())) == 2000
         wait_for(lambda: node.sh("cat /tmp/script.terminate") == "2000", "the script is told", 10)
+
+
+@long
+def test_what_a_node_has_not_ended_is_told_truly():
+    with cluster(3, lease_ms=LEASE_S * 1000) as (n1, n2, n3):
+        for node in (n1, n2, n3):
+            node.write(PUPPET_PATH, PUPPET, 0o755)
+        puppet = Puppet(n1, "StopTimeout=3s")
+        assert "only fencing" in n1.ask("resource", "create", f"{puppet.group}/spare", "--type",
+                                        "script", "TerminateBudget=1s")["warning"]
+        n1.holdfast("resource", "delete", "spare")
+        n1.holdfast("group", "move", puppet.group, "--to", "n1", "--wait")
+        puppet.online()
+        puppet.before("stop", "exit 1")
+        n1.cut()
+        wait_for(lambda: n2.path(f"/tmp/{puppet.name}.up").exists() or
+                 n3.path(f"/tmp/{puppet.name}.up").exists(), "it starts elsewhere", 60)
+        n1.heal()
+        twice = f"resource {puppet.name} may be running twice, there and on n"
+        wait_for(lambda: twice in n2.machine.try_run("holdfast", "cluster", "status").stdout,
+                 "the status says so", 30)
+        assert twice in n2.holdfast("why", puppet.group)
+
+        n1.cut()
+        wait_for(lambda: time.time() * 1000 > copy_of(n1)["as_of_ms"] + (LEASE_S + 1) * 1000,
+                 "a lease has passed since n1 last heard of the others", 30)
+        mended_ms = time.time() * 1000
+        puppet.file("stop").unlink()
+        assert wait_for(lambda: copy_of(n1)["ended_by_ms"],
+                        "n1 has ended it", 30) > mended_ms
