@@ -200,6 +200,9 @@ static bool take_measures(struct cli *cli, struct setting *all, unsigned count)
             continue;
         all[i].is_lines =
             info.kind == SETTING_MULTI_SZ && !info.assignments && strchr(all[i].text, '\n') != NULL;
+        /* The default budget depends on the resource's other properties: the node works it out. */
+        if (name_equal(info.name, "TerminateBudget") && name_equal(all[i].text, "default"))
+            continue;
         if (info.kind == SETTING_DWORD && name_equal(all[i].text, "default") &&
             info.preset_text[0] == '\0') {
             all[i].kind = SETTING_DWORD;

@@ -5,7 +5,7 @@
  * A new resource gets the ending time of its type. As long as its budget equals that time, the
  * budget follows the properties that the time comes from. Any other budget is the administrator's
  * choice and stays; the caller is warned if it is set below the ending time, or the ending time
- * grows beyond it.
+ * grows beyond it. The text "default" sets it back to the ending time.
  *
  * A process has no ending time. It gets a budget with its first StopCommand. */
 #include <inttypes.h>
@@ -121,6 +121,12 @@ void build_budget(struct building *b, const struct type *former, const struct ty
         return;
     if (r == NULL)
         warn_unfenced(b, type);
+    if (given != NULL && given->type == PROPERTY_SZ && name_equal(given->text, "default")) {
+        if (after_ms == 0 && has_stop_command(b, type, &after))
+            after_ms = type_get_dword(type, &after, "StopTimeout");
+        *(struct property *)given = (struct property){
+            .name = given->name, .type = PROPERTY_DWORD, .dword = capped(after_ms)};
+    }
     if (given != NULL) {
         if (given->type == PROPERTY_DWORD && given->dword < after_ms)
             warn_too_short(b, type, after_ms, given->dword);

@@ -85,6 +85,8 @@ def test_the_budget_follows_the_stop_timeout_until_it_is_chosen(node, service):
     assert budget == 2000 and "TerminateBudget=10000" in warning
     budget, warning = change("StopTimeout=20s")
     assert budget == 2000 and "TerminateBudget=20000" in warning
+    assert change("TerminateBudget=default") == (20000, "")
+    assert change("StopTimeout=30s") == (30000, "")
 
 
 def test_what_runs_already_is_taken_over(service):
