@@ -63,11 +63,10 @@ static void plan_owner(struct story *s)
         s, s->group, "rescue_at_ms",
         in_turn ? "it is its turn among many, and it goes to another node"
                 : arena_printf(s->a, "it waits no longer for %s, and goes to another node", owner));
-    plan_add(
-        s, s->group, "ending_at_ms",
-        arena_printf(s->a,
-                     "the TerminateBudget of %s on %s is over, and another node may start it",
-                     text_field(s->a, s->group, "ending_resource"), owner));
+    plan_add(s, s->group, "ending_at_ms",
+             arena_printf(s->a,
+                          "the TerminateBudget of %s on %s is over, and another node may start it",
+                          text_field(s->a, s->group, "ending_resource"), owner));
     plan_quarantines(s);
 }
 

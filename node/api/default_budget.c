@@ -96,14 +96,15 @@ static void warn_unfenced(struct building *b, const struct type *type)
 {
     if (!type_is_member(type->name) && type != type_find("script"))
         return;
-    build_warn(b, arena_printf(&b->arena,
-                               "if the stop of %s fails on a node that is cut off, its group starts "
-                               "elsewhere all the same: only fencing (FencingRequired, SelfFencing) "
-                               "covers that in every case%s",
-                               b->cmd.name,
-                               name_equal(type->name, "ocf:heartbeat:VirtualDomain")
-                                   ? "; for a guest of QEMU the type `vm` is safer"
-                                   : ""));
+    build_warn(b,
+               arena_printf(&b->arena,
+                            "if the stop of %s fails on a node that is cut off, its group starts "
+                            "elsewhere all the same: only fencing (FencingRequired, SelfFencing) "
+                            "covers that in every case%s",
+                            b->cmd.name,
+                            name_equal(type->name, "ocf:heartbeat:VirtualDomain")
+                                ? "; for a guest of QEMU the type `vm` is safer"
+                                : ""));
 }
 
 void build_budget(struct building *b, const struct type *former, const struct type *type,

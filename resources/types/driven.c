@@ -22,7 +22,7 @@ enum {
     AGAIN_MS = 100,
     AGAIN_MS_MAX = 10000,
     AGAIN_MS_SHORT = 1000, /* See again_ms_max(). */
-    NOTE_AFTER_MS = 2000, /* An ending that takes this long says what it waits for. */
+    NOTE_AFTER_MS = 2000,  /* An ending that takes this long says what it waits for. */
 };
 
 void driven_status(const struct handler *h, enum handler_status s, uint32_t code, const char *text)

@@ -8,8 +8,8 @@
 #define HOLDFAST_RESOURCES_VM_GUEST_H
 
 #include "resources/driver/driver.h"
-#include "resources/types/vm/connection.h"
 #include "resources/driver/qemu.h"
+#include "resources/types/vm/connection.h"
 #include "resources/types/vm/state.h"
 
 struct guest {

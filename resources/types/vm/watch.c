@@ -7,8 +7,8 @@
 
 #include "base/clock.h"
 #include "resources/driver/driver.h"
-#include "resources/types/vm/connection.h"
 #include "resources/driver/qemu.h"
+#include "resources/types/vm/connection.h"
 #include "resources/types/vm/threads.h"
 
 enum { LOOK_MS = 5000, LOOK_SOON_MS = 500, PING_S = 5, ENDING_WAIT_MS = 3000 };
