@@ -88,7 +88,7 @@ def test_a_description_has_the_agents_parameters_and_times(root):
     assert described["name"] == "ocf:test:Puppet"
     assert described["description"] == "Does as it is told"
     assert [name for name in of if of[name]["required"]] == ["Number"]
-    assert [name for name in of if of[name]["secret"]] == ["db_password", "pin"]
+    assert [name for name in of if of[name]["secret"]] == ["db_password", "pin", "Secrets"]
     assert (of["Number"]["description"], of["colour"]["default"]) == ("Short", "red")
     assert "role" not in of and "Role" in of
     assert [of[f"{action}Timeout"]["default_dword"] for action in ("Start", "Stop", "Monitor")] \
