@@ -10,6 +10,7 @@
 #include "base/text.h"
 #include "cli/call.h"
 #include "cli/properties.h"
+#include "cli/secret_items.h"
 #include "cli/suggest.h"
 
 /* CLUSAPI_GROUP_OFFLINE_IGNORE_RESOURCE_STATUS, and the same flag of the other calls. */
@@ -94,6 +95,9 @@ static const char *take_input(struct cli *cli, struct setting *s, bool *is_read)
         return NULL;
     if (*is_read)
         return "only one PROP:stdin= can be given";
+    const char *name = arena_strndup(&cli->arena, s->name, (size_t)(colon - s->name));
+    if (name_equal(name, SECRETS_PROPERTY) && strchr(s->text, '=') == NULL)
+        return "Secrets:stdin= needs the name of the item and an =, as in Secrets:stdin=db=";
     *is_read = true;
     input = arena_alloc(&cli->arena, INPUT_BYTES_MAX + 1);
     len = cli->io->in != NULL ? fread(input, 1, INPUT_BYTES_MAX, cli->io->in) : 0;
@@ -101,7 +105,7 @@ static const char *take_input(struct cli *cli, struct setting *s, bool *is_read)
         input[--len] = '\0';
     if (len == 0 || len >= INPUT_BYTES_MAX - 1 || strlen(input) != len)
         return "PROP:stdin= needs a text on standard input; for other bytes use file:/PATH";
-    *s = (struct setting){.name = arena_strndup(&cli->arena, s->name, (size_t)(colon - s->name)),
+    *s = (struct setting){.name = name,
                           .text = arena_printf(&cli->arena, "%s%s", s->text, input),
                           .kind = SETTING_SZ};
     return NULL;
@@ -268,8 +272,9 @@ int cli_add_properties(struct cli *cli, struct call *call)
 
     if (all == NULL || !take_measures(cli, all, count))
         return CLI_USAGE;
-    if (count == 0)
-        return CLI_DONE;
+    int status = secret_items_complete(cli, &all, &count);
+    if (status != CLI_DONE || count == 0)
+        return status;
     for (unsigned i = 0; i < count; i++) {
         unsigned n = occurrences(all, count, i);
         if (n > 1 && all[i].forced && all[i].kind != SETTING_MULTI_SZ)

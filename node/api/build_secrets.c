@@ -108,8 +108,28 @@ static uint32_t fill_items(struct building *b, struct property *p, const struct 
     return ERROR_INVALID_PARAMETER;
 }
 
+/* Name the items of `present` that the list `p` lacks: nobody can read their values back. */
+static void warn_of_removed(struct building *b, const struct property *p,
+                            const struct property *present)
+{
+    const char *names = NULL;
+
+    for (size_t at = 0; present != NULL && at < present->text_len;
+         at += strlen(present->text + at) + 1) {
+        const char *item = present->text + at;
+        size_t len = strcspn(item, "=");
+
+        if (item[len] == '=' && item_value(p, item, len + 1) == NULL)
+            names = arena_printf(&b->arena, "%s%s%.*s", names != NULL ? names : "",
+                                 names != NULL ? ", " : "", (int)len, item);
+    }
+    if (names != NULL)
+        build_warn(b, arena_printf(&b->arena, "removed from %s: %s", present->name, names));
+}
+
 static uint32_t take_list(struct building *b, struct property *p, const struct resource *r)
 {
+    warn_of_removed(b, p, property_of(r, p->name));
     /* A node of the last release would refuse to start the resource. */
     if (cluster_level(state_of(b)) >= TYPES_LEVEL)
         return fill_items(b, p, property_of(r, p->name));

@@ -298,6 +298,30 @@ def test_the_command_takes_one_from_its_input(site):
     assert (site.directory("typed") / "A").read_text() == f"{MARK}-typed"
 
 
+def set_by_command(site, name, *words, stdin=""):
+    return subprocess.run([BIN / "holdfast", "--socket", site.cluster.socket("n1"), "resource",
+                           "set", name, *words], input=stdin, text=True, capture_output=True,
+                          check=False)
+
+
+def test_the_command_changes_one_and_keeps_the_others(site):
+    site.create("turned", "process", CommandLine="exec sleep 1000", Secrets=f"A={MARK}-a")
+    set_by_command(site, "turned", f"Secrets=B={site.file('turned', b'b')}", "Secrets=C=c")
+    assert set_by_command(site, "turned", "Secrets:stdin=C=", stdin="new").stderr == ""
+    assert {f.name: f.read_text() for f in site.directory("turned").iterdir()} \
+        == {"A": f"{MARK}-a", "B": "b", "C": "new"}
+    for word, removed in (("Secrets=B=", "B"), ("Secrets:multi=C=c", "A"), ("Secrets=C=", "C")):
+        assert set_by_command(site, "turned", word).stderr == f"! removed from Secrets: {removed}\n"
+    assert not site.get("turned")["properties"].get("Secrets")
+
+
+def test_a_password_in_base64_does_not_become_a_name(site):
+    site.create("slip", "process", CommandLine="exec sleep 1000")
+    for word in ("Secrets:stdin=db", "Secrets:stdin=", "Secrets=c2VjcmV0==", "Secrets=c2VjcmV0="):
+        done = set_by_command(site, "slip", word, stdin="c2VjcmV0==\n")
+        assert done.returncode == 2 and "c2Vj" not in done.stderr, word
+
+
 def test_without_a_description_every_parameter_is_masked(site):
     site.create("mute", "ocf:test:Mute", anything=f"{MARK}-mute", StopTimeout=7000)
     shown = site.get("mute")["properties"]
