@@ -1,12 +1,10 @@
 #include "cli/connect.h"
 
-#include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
 #include "base/clock.h"
-#include "base/config_text.h"
 #include "base/error.h"
 #include "base/text.h"
 #include "cli/call.h"
@@ -59,13 +57,6 @@ static bool take_login(struct cli *cli, const char *name)
     return code == 0;
 }
 
-/* A node whose daemon is down is still a node: its commands must not go to a login's cluster. */
-static bool machine_is_node(void)
-{
-    return access(SOCKET_DEFAULT, F_OK) == 0 || errno != ENOENT ||
-           access(CONFIG_DEFAULT, F_OK) == 0;
-}
-
 int connect_take_address(struct cli *cli)
 {
     const char *path = cli->options[OPTION_SOCKET];
@@ -81,7 +72,7 @@ int connect_take_address(struct cli *cli)
     if (path == NULL && connect == NULL) {
         bool is_named = named != NULL && named[0] != '\0';
 
-        if (!is_named && !machine_is_node() && take_login(cli, NULL))
+        if (!is_named && login_is_default(SOCKET_DEFAULT) && take_login(cli, NULL))
             return CLI_DONE;
         path = is_named ? named : SOCKET_DEFAULT;
     }

@@ -17,7 +17,7 @@
 enum { PORT_DEFAULT = 7400, WHERE_BYTES_MAX = 4000 };
 
 /* Get the addresses of nodes that `name` lists; if it is NULL, the address of
- * this machine's node. If it names a login, write *ret_login too. */
+ * this machine's node, or those of the user's only login. For a login, write *ret_login too. */
 static uint32_t address_find(LPCWSTR name, struct address_list *ret, struct login_choice *ret_login)
 {
     const char *where = NULL;
@@ -29,8 +29,16 @@ static uint32_t address_find(LPCWSTR name, struct address_list *ret, struct logi
         code = wide_to_utf8(name, WHERE_BYTES_MAX, &a, &where);
     } else {
         where = secure_getenv("HOLDFAST_SOCKET");
-        if (where == NULL || *where == '\0')
+        if (where == NULL || *where == '\0') {
+            bool has_login =
+                login_is_default(SOCKET_DEFAULT) && login_choose(NULL, ret_login, ret, &why) == 0;
+
+            free(why);
+            why = NULL;
+            if (has_login)
+                return ERROR_SUCCESS;
             where = SOCKET_DEFAULT;
+        }
     }
     if (code == ERROR_SUCCESS && where[0] == '/')
         where = arena_printf(&a, "unix:%s", where);

@@ -12,6 +12,7 @@
 #ifndef HOLDFAST_NET_LOGIN_H
 #define HOLDFAST_NET_LOGIN_H
 
+#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/value.h"
@@ -40,9 +41,13 @@ uint32_t login_connect_with(struct login_choice *choice, const struct address *a
 const char *login_named_in(const char *where);
 /* Choose the login `name`, which is a folder's name or path, and get the addresses of its nodes.
  * NULL chooses the user's only login. Returns 0, or a code with *ret_why (to free):
- * ERROR_FILE_NOT_FOUND if there is no such login, ERROR_INVALID_PARAMETER if there are several. */
+ * ERROR_FILE_NOT_FOUND if there is no such login, ERROR_INVALID_PARAMETER if there are several,
+ * ERROR_ACCESS_DENIED if the user has none but may not read the machine's. */
 uint32_t login_choose(const char *name, struct login_choice *ret_choice,
                       struct address_list *ret_addresses, char **ret_why);
+/* Returns whether a caller that names no cluster means the user's login: this machine has neither
+ * a node's default `socket` nor its configuration. A node whose daemon is down is still a node. */
+bool login_is_default(const char *socket);
 
 /* Keep `key` as a login, in `folder` or (NULL) in the user's usual place. There it replaces a login
  * to the same cluster, but not one to another cluster of the same name. `answer` is that of

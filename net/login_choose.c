@@ -7,6 +7,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/config_text.h"
 #include "base/error.h"
 #include "base/memory.h"
 #include "net/login.h"
@@ -38,6 +39,16 @@ static const char *names_of(struct arena *a, const struct login *first)
     return text;
 }
 
+/* Returns whether all logins are one cluster's under one name: the user's own and the machine's. */
+static bool first_stands_for_all(const struct login *first)
+{
+    for (const struct login *l = first->next; l != NULL; l = l->next) {
+        if (strcmp(name_of(l), name_of(first)) != 0 || !login_shares_key(l, first))
+            return false;
+    }
+    return true;
+}
+
 static uint32_t find(struct arena *a, const char *name, const struct login **ret, char **ret_why)
 {
     const struct login *first, *l;
@@ -50,11 +61,17 @@ static uint32_t find(struct arena *a, const char *name, const struct login **ret
         return ERROR_FILE_NOT_FOUND;
     }
     l = first = logins_find(a);
+    const char *closed = first == NULL ? logins_find_closed(a) : NULL;
+    if (closed != NULL) {
+        *ret_why =
+            xasprintf("a login in %s cannot be used: this user may not read the folder", closed);
+        return ERROR_ACCESS_DENIED;
+    }
     if (first == NULL) {
         *ret_why = xstrdup("this user has no login: `holdfast login TOKEN` makes one");
         return ERROR_FILE_NOT_FOUND;
     }
-    if (name == NULL && first->next != NULL) {
+    if (name == NULL && !first_stands_for_all(first)) {
         *ret_why = xasprintf("this user has several logins (%s): name one with --connect "
                              "login:NAME, or in HOLDFAST_SOCKET",
                              names_of(a, first));
@@ -68,6 +85,11 @@ static uint32_t find(struct arena *a, const char *name, const struct login **ret
     }
     *ret = l;
     return 0;
+}
+
+bool login_is_default(const char *socket)
+{
+    return access(socket, F_OK) != 0 && errno == ENOENT && access(CONFIG_DEFAULT, F_OK) != 0;
 }
 
 static void list_append(struct address_list *list, const char *text)
@@ -131,15 +153,20 @@ uint32_t login_choose(const char *name, struct login_choice *ret_choice,
 
 /* ------------------------------------------------------------------- saving */
 
-/* Make `folder` and those above it, for this user alone. Returns 0 or an errno. */
-static int make_folders(struct arena *a, const char *folder)
+/* Make `folder` for this user alone, and the missing folders above it with the mode `above`,
+ * whatever the umask. Returns 0 or an errno. */
+static int make_folders(struct arena *a, const char *folder, mode_t above)
 {
     char *path = arena_printf(a, "%s/", folder);
 
     for (char *slash = strchr(path + 1, '/'); slash != NULL; slash = strchr(slash + 1, '/')) {
         *slash = '\0';
-        if (access(path, F_OK) != 0 && mkdir(path, 0700) != 0 && errno != EEXIST)
-            return errno;
+        if (access(path, F_OK) != 0) {
+            mode_t mode = slash[1 + strspn(slash + 1, "/")] == '\0' ? 0700 : above;
+
+            if (mkdir(path, mode) == 0 ? chmod(path, mode) != 0 : errno != EEXIST)
+                return errno;
+        }
         *slash = '/';
     }
     return 0;
@@ -162,7 +189,7 @@ static const char *folder_name(struct arena *a, const char *cluster)
 static int take_folder(struct login *l, const char *home)
 {
     const char *name = folder_name(l->arena, l->cluster);
-    int rc = make_folders(l->arena, home);
+    int rc = make_folders(l->arena, home, 0700);
 
     for (unsigned n = 1; rc == 0 && n <= NAMESAKES_MAX; n++) {
         const struct login *there;
@@ -191,7 +218,8 @@ static uint32_t save(struct login *l, const struct tls_key *key, char **ret_text
         *ret_text = xstrdup("there is no place for the login: set HOME or HOLDFAST_LOGINS");
         return ERROR_PATH_NOT_FOUND;
     }
-    rc = l->folder[0] != '\0' ? make_folders(l->arena, l->folder) : take_folder(l, home);
+    /* A folder that the user names may be meant for a service, which must be able to reach it. */
+    rc = l->folder[0] != '\0' ? make_folders(l->arena, l->folder, 0755) : take_folder(l, home);
     if (rc == 0) {
         files = login_key_files(l);
         code = tls_key_save(key, &files, ret_text);

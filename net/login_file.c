@@ -237,6 +237,24 @@ struct login *logins_find(struct arena *a)
     return first;
 }
 
+const char *logins_find_closed(struct arena *a)
+{
+    const char *place = variable("HOLDFAST_LOGINS"), *closed = NULL;
+    DIR *dir = opendir(place != NULL ? place : (place = LOGINS_OF_MACHINE));
+
+    if (dir == NULL)
+        return errno == EACCES ? place : NULL;
+    for (const struct dirent *e; closed == NULL && (e = readdir(dir)) != NULL;) {
+        const char *folder = arena_printf(a, "%s/%s", place, e->d_name);
+
+        if (e->d_name[0] != '.' && access(arena_printf(a, "%s/nodes", folder), R_OK) != 0 &&
+            errno == EACCES)
+            closed = folder;
+    }
+    closedir(dir);
+    return closed;
+}
+
 /* ------------------------------------------------------------------ writing */
 
 static void encode(const struct login *l, struct bytes *text)

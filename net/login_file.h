@@ -51,6 +51,8 @@ struct login *login_new(struct arena *a, const char *folder);
 struct login *login_read(struct arena *a, const char *folder);
 /* Read the user's logins: the user's own by name, then the machine's by name. NULL: none. */
 struct login *logins_find(struct arena *a);
+/* Find a folder of the machine's logins that this user may not read; NULL: there is none. */
+const char *logins_find_closed(struct arena *a);
 /* Get the folder in which the user's new logins are made; NULL: the user has no home. */
 const char *logins_home(struct arena *a);
 /* Get the paths of the login's key. */

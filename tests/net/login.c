@@ -343,3 +343,20 @@ Test(login, the_only_login_needs_no_name)
     free(none);
     free(several);
 }
+
+Test(login, a_login_that_may_not_be_read_is_named)
+{
+    struct login_choice choice;
+    struct address_list list;
+    char *why = NULL;
+    bool is_root = geteuid() == 0;
+
+    lists(n1, "one", 5, n1, NULL);
+    const char *folder = arena_printf(&arena, "%s/%s", home, log_in(alice, n1));
+    cr_assert(chmod(home, 0755) == 0 && chmod(folder, 0) == 0);
+    cr_assert(!is_root || setresuid(65534, 65534, 0) == 0);
+    uint32_t code = login_choose(NULL, &choice, &list, &why);
+    cr_assert((!is_root || setresuid(0, 0, 0) == 0) && chmod(folder, 0700) == 0);
+    cr_expect(code == ERROR_ACCESS_DENIED && strstr(why, folder), "%s", why);
+    free(why);
+}
