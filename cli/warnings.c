@@ -204,7 +204,8 @@ static void find_votes(const struct finder *f, const struct value *status,
 {
     static const char add_a_third[] = "add a third node, or a witness: `holdfast node invite "
                                       "NAME`, then `holdfast node join` there";
-    static const char others_vote_later[] = "the others vote once they are up and have caught up";
+    static const char others_vote_later[] =
+        "the others vote once they are up and have caught up, two at a time";
     uint32_t voters = 0, up = 0, count = nodes != NULL ? nodes->len : 0, listed;
     const char *names = "";
 
@@ -325,6 +326,21 @@ static void find_level(const struct finder *f, const struct value *status)
         add(f, STYLE_BUSY,
             arena_printf(f->a, "functional level %u: all nodes know %u", level, possible),
             "once none is to go back to an older version: `holdfast cluster update-level`");
+}
+
+static void find_expiry(const struct finder *f, const struct value *status)
+{
+    const uint64_t day_ms = 86400 * UINT64_C(1000), now_ms = clock_wall_ms();
+    uint64_t until_ms = value_number(status, "certificate_until_ms");
+
+    if (until_ms == 0 || until_ms > now_ms + 30 * day_ms)
+        return;
+    add(f, until_ms > now_ms + 7 * day_ms ? STYLE_BUSY : STYLE_BAD,
+        arena_printf(f->a, "the certificate of %s %s", text_field(f->a, status, "node"),
+                     until_ms > now_ms ? arena_printf(f->a, "expires in %s",
+                                                      text_duration(f->a, until_ms - now_ms))
+                                       : "has expired"),
+        "renew its files, then `holdfast node rekey NAME`; ask the other nodes, too");
 }
 
 static void find_open(const struct finder *f, const struct value *status)
@@ -456,6 +472,7 @@ void warnings_find(struct warnings *w, struct arena *a, const struct value *stat
     *w = (struct warnings){0};
     find_level(&f, status);
     find_open(&f, status);
+    find_expiry(&f, status);
     find_refusals(&f, status);
     if (status_quorum_is_lost(status))
         find_quorum(&f, status, survey);

@@ -8,6 +8,7 @@
 #include "base/error.h"
 #include "base/log.h"
 #include "base/memory.h"
+#include "net/tls_own.h"
 #include "node/config.h"
 #include "node/keyring_private.h"
 #include "node/own_id.h"
@@ -123,6 +124,14 @@ static void obtain_aside(uv_work_t *work)
     struct rekey *r = (struct rekey *)work;
 
     r->code = obtain(r->keyring->config, &r->key, &r->why);
+    /* With a certificate that the others refuse, the node would lose its lease. */
+    char *fault = r->code == 0 ? tls_own_fault(r->key) : NULL;
+    if (fault != NULL) {
+        r->code = ERROR_INVALID_DATA;
+        r->why = xasprintf("the other nodes would refuse %s: %s. The node keeps the one it has",
+                           r->keyring->config->tls.certificate, fault);
+    }
+    free(fault);
 }
 
 /* Let the present key vouch for that of `r`. A chain has room for few vouchers: changes that the

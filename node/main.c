@@ -13,6 +13,7 @@
 #include "base/log.h"
 #include "base/text.h"
 #include "base/version.h"
+#include "net/tls_own.h"
 #include "node/api/limits.h"
 #include "node/daemon.h"
 #include "node/daemon_supervisor.h"
@@ -113,6 +114,23 @@ static int serve(struct config *config, bool foreground)
     return status;
 }
 
+/* Returns whether the files of [tls] are fit to be shown to other nodes; if not, prints why. */
+static bool check_tls(const char *path, const struct config *config)
+{
+    struct tls_files files = {config->tls.key, config->tls.certificate, config->tls.authority};
+    struct tls_key *key = NULL;
+    char *why = NULL;
+
+    if (files.key == NULL)
+        return true;
+    bool good = tls_key_load(&files, &key, &why) == 0 && (why = tls_own_fault(key)) == NULL;
+    if (!good)
+        fprintf(stderr, "%s: [tls]: %s\n", path, why);
+    tls_key_drop(key);
+    free(why);
+    return good;
+}
+
 static void tell_good(const char *path, const struct config *config)
 {
     printf("%s: good: node %s of cluster %s, %u peer%s\n", path, config->node, config->cluster,
@@ -184,9 +202,12 @@ int main(int argc, char **argv)
         return 0;
     }
     if (check) {
-        tell_good(path, &config);
+        bool good = check_tls(path, &config);
+
+        if (good)
+            tell_good(path, &config);
         config_release(&config);
-        return 0;
+        return good ? 0 : EXIT_CONFIG;
     }
     int status = serve(&config, foreground);
     config_release(&config);

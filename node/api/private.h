@@ -66,7 +66,7 @@ static inline struct view api_view(const struct api *a, struct cluster *cluster)
 {
     return (struct view){cluster,        a->consensus,      a->config.executor, a->config.self,
                          a->config.file, a->config.replica, a->config.exposure, a->config.marks,
-                         a->config.gap,  a->config.peers,   a->config.aio_room};
+                         a->config.gap,  a->config.peers,   a->config.keyring,  a->config.aio_room};
 }
 
 /* caller.c: write to the journal what the caller of `r` has tried, and how it ended. */

@@ -3,10 +3,12 @@
 #include <stdio.h>
 
 #include "consensus/consensus.h"
+#include "net/tls_own.h"
 #include "node/aio_room.h"
 #include "node/api/views_private.h"
 #include "node/config.h"
 #include "node/exposure.h"
+#include "node/keyring.h"
 #include "node/loop_gap.h"
 #include "node/marks.h"
 #include "node/peers.h"
@@ -281,12 +283,20 @@ static void view_refused_by(const struct view *v, struct sink *s)
 /* Show whether the cluster is secured. If it is open, show where other machines reach this node. */
 static void view_security(const struct view *v, struct sink *s)
 {
-    bool secured = cluster_is_secured(v->cluster);
+    /* A node that was started without a quorum has no state yet, but its keyring knows. */
+    bool secured =
+        cluster_is_secured(v->cluster) || (v->keyring != NULL && keyring_is_secured(v->keyring));
     const struct address *listen = v->config != NULL ? &v->config->listen : NULL;
     bool reachable = listen != NULL && listen->port != 0 && !address_is_loopback(listen);
+    uint64_t until_ms = v->keyring != NULL ? tls_own_until_ms(keyring_own(v->keyring)) : 0;
     char text[300];
 
     sink_kv_bool(s, "secured", secured);
+    sink_str(s, "certificate_until_ms");
+    if (until_ms != 0)
+        sink_uint(s, until_ms);
+    else
+        sink_nil(s);
     sink_kv_str(s, "open_at",
                 !secured && reachable ? address_format(listen, text, sizeof text) : NULL);
 }
@@ -299,7 +309,7 @@ void view_status(const struct view *v, struct sink *s)
     bool lacking = space_is_lacking(v->cluster, v->consensus, text, sizeof text);
 
     view_count_voters(v, 0, &voters, &voters_up);
-    sink_map(s, 20);
+    sink_map(s, 21);
     view_level(v, s);
     view_security(v, s);
     view_refused_by(v, s);

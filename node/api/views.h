@@ -9,6 +9,7 @@ struct aio_room;
 struct config;
 struct consensus;
 struct executor;
+struct keyring;
 struct loop_gap;
 struct marks;
 struct peers;
@@ -29,6 +30,7 @@ struct view {
     const struct marks *marks;
     const struct loop_gap *gap;
     const struct peers *peers;
+    const struct keyring *keyring;
     const struct aio_room *aio_room;
 };
 

@@ -291,7 +291,7 @@ Test(show, a_node_that_is_about_to_vote_is_not_to_be_added)
     struct run r = RUN(f, "cluster", "status");
 
     cr_expect(strstr(r.out, "! n3 and n2 vote: if either is lost, everything stops: the others "
-                            "vote once they are up and have caught up\n"),
+                            "vote once they are up and have caught up, two at a time\n"),
               "%s", r.out);
     cr_expect_null(strstr(r.out, "add a third node"), "%s", r.out);
     run_release(&r);

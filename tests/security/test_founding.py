@@ -4,7 +4,7 @@ import shutil
 import subprocess
 
 import pytest
-from harness import Refused
+from harness import Refused, wait_for
 from machines_here import SECRET, Site
 
 from faults.rpc import ask
@@ -119,3 +119,18 @@ def test_a_cluster_create_that_was_cut_off_begins_no_open_cluster():
         s.start("n1")
         s.wait_until_up("n1")
         assert_refuses_strangers(s, "n1")
+
+
+def test_a_node_that_starts_without_a_quorum_says_that_it_is_secured():
+    with Site() as s:
+        secret = s.secret()
+        for name in ("n1", "n2"):
+            s.found(name, ["n1", "n2"], secret)
+        s.wait_until_up("n1", "n2")
+        wait_for((s.dir / "n1" / "secured").exists)
+        s.kill("n2")
+        s.kill("n1")
+        s.start("n1")
+        status = ["--json", "cluster", "status", "--stale"]
+        wait_for(lambda: '"secured"' in s.on("n1", *status, status=None))
+        assert '"secured": true' in s.on("n1", *status, status=None)

@@ -11,7 +11,7 @@ import pytest
 
 from keyed import Keyed, Refused, Rpc, Tls, lives, long, nodes_on, wait_for_tls
 from faults.tls import key_name_in
-from harness import wait_for, wait_for_log
+from harness import BIN, wait_for, wait_for_log
 
 pytestmark = pytest.mark.skipif(shutil.which("openssl") is None, reason="needs openssl")
 
@@ -28,11 +28,11 @@ def make_authority(folder, name):
             f"/CN={name}")
 
 
-def issue(folder, name, common_name=None, by="ca", new_key=True):
+def issue(folder, name, common_name=None, by="ca", new_key=True, more=()):
     key = [*NEW_KEY, "-keyout"] if new_key else ["-key"]
     request(folder, *key, f"{name}.key", "-out", f"{name}.pem", "-CA", f"{by}.pem", "-CAkey",
             f"{by}.key", "-subj", f"/O=Example/CN={common_name or name}", "-addext",
-            "basicConstraints=CA:FALSE")
+            "basicConstraints=CA:FALSE", *more)
 
 
 def equip(c):
@@ -70,6 +70,13 @@ def test_founders_are_known_by_their_names_and_renew_their_certificates():
         shown = rpc.socket.getpeercert(binary_form=True)
         rpc.close()
         assert shown == ssl.PEM_cert_to_DER_cert((c.dir / "n1.pem").read_text())
+
+        assert "the certificate of n1 expires in 4" in c.cli("n1", "cluster", "status").stdout
+        issue(c.dir, "n2", more=["-addext", "extendedKeyUsage=serverAuth"])
+        assert "lacks clientAuth" in c.cli("n1", "node", "rekey", "n2", check=False).stderr
+        checked = subprocess.run([BIN / "holdfastd", "--check", "--config",
+                                  c.dir / "n2/holdfast.conf"], capture_output=True, check=False)
+        assert checked.returncode != 0 and b"lacks clientAuth" in checked.stderr
 
         issue(c.dir, "n2")
         os.kill(c.pid("n2"), signal.SIGHUP)

@@ -7,6 +7,7 @@
 #include "base/error.h"
 #include "base/memory.h"
 #include "net/proof.h"
+#include "net/tls_own.h"
 #include "node/small_file.h"
 #include "tests/sim/redirect.h"
 #include "tests/sim/socket.h"
@@ -129,4 +130,17 @@ void tls_shake_hands(struct rpc_conn *dialled, const struct key_id *key, struct 
     accepted->tls = (struct tls_peer){.own = accepted->server->key, .key = *key};
     memcpy(dialled->tls.binding, &count, sizeof count);
     memcpy(accepted->tls.binding, &count, sizeof count);
+}
+
+/* Simulated keys have no authority. */
+char *tls_own_fault(const struct tls_key *k)
+{
+    (void)k;
+    return NULL;
+}
+
+uint64_t tls_own_until_ms(const struct tls_key *k)
+{
+    (void)k;
+    return 0;
 }
