@@ -315,6 +315,7 @@ int run_fence_confirm(struct cli *cli);
 int run_access_list(struct cli *cli);
 int run_access_grant(struct cli *cli);
 int run_access_deny(struct cli *cli);
+int run_access_undeny(struct cli *cli);
 int run_access_remove(struct cli *cli);
 int run_access_revoke(struct cli *cli);
 int run_cluster_secure(struct cli *cli);

@@ -134,6 +134,7 @@ static const char setting_notes[] =
     "VALUE is a number if it looks like one (2, 0x1f), otherwise text; PROP:sz=VALUE,\n"
     "PROP:dword=VALUE and PROP:multi=VALUE force it. A PROP given more than once is a list.\n"
     "PROP:stdin=TEXT appends standard input to TEXT, for secrets: Secrets:stdin=DB_PASSWORD=\n"
+    "Secrets=NAME=VALUE keeps a resource's other secrets; Secrets=NAME= removes one.\n"
     "Choices have words, times may have a unit: RestartAction=failover, PendingTimeout=3min.\n";
 
 static const char create_notes[] =
@@ -168,7 +169,9 @@ static const char join_notes[] =
     "  holdfast node join TOKEN --replace --wait\n";
 
 static const char invite_notes[] =
-    "Prints the command for the guest, with a token that is good once and is shown only here.\n";
+    "Prints the command for the guest, with a token that is good once and is shown only here.\n"
+    "It ends an open invitation for NAME, as `holdfast access revoke NAME` does. A user has one\n"
+    "key: an existing user gets a new one, and keeps its level unless an option says otherwise.\n";
 
 static const char login_notes[] =
     "TOKEN is from `holdfast user invite NAME`; `-` reads it from standard input. The new key is\n"
@@ -227,11 +230,10 @@ static const char level_notes[] =
     "  holdfast fence level n1 2 pdu-left:7,pdu-right:7\n";
 
 static const char access_notes[] =
-    "NAME is a user (`holdfast user invite` makes one), uid:1000 or gid:27 for accounts on a "
-    "node's\n"
-    "own socket, or subject:CN=ops for a certificate of the company's authority. A denial wins "
-    "over\n"
-    "every grant, also through a group, until `access remove`. Root on a node is never refused.\n";
+    "NAME is a user (`holdfast user invite` makes one); uid:1000, gid:27, uid:carol or gid:adm\n"
+    "for accounts on a node's own socket; or subject:CN=ops for a certificate of the company's\n"
+    "authority, as `holdfast whoami` shows it to its holder. A denial wins over every grant,\n"
+    "also through a group, until `access undeny`. Root on a node is never refused.\n";
 
 static const char secure_notes[] =
     "In an open cluster, whoever reaches a node's port may do everything. A secured cluster "
@@ -394,10 +396,13 @@ const struct command commands[] = {
      OPTION_BIT(READ) | OPTION_BIT(FULL), 0, access_notes, run_access_grant},
     {"access", "deny", "refuse somebody, whatever is granted", WORD_ACCESS, REST_NONE, 0, 0,
      access_notes, run_access_deny},
+    {"access", "undeny", "lift a denial; the grant and the key count again", WORD_ACCESS, REST_NONE,
+     0, 0, access_notes, run_access_undeny},
     {"access", "remove", "forget a grant or a denial, and a user's key", WORD_ACCESS, REST_NONE, 0,
      0, access_notes, run_access_remove},
     {"access", "revoke", "take back an invitation that was not used", WORD_INVITATION, REST_NONE, 0,
-     0, "`holdfast access list --invitations` shows the ids.\n", run_access_revoke},
+     0, "Give the invited name, or an id from `holdfast access list --invitations`.\n",
+     run_access_revoke},
 
     {"whoami", NULL, "as whom the cluster knows this caller, and what it may do", WORD_NONE,
      REST_NONE, 0, 0, NULL, run_whoami},

@@ -53,11 +53,11 @@ static const char *advice_if_unreached(const struct cli *cli, uint32_t code)
     if (!asks_default_socket(cli) || cli->login.folder[0] != '\0')
         return error_advice(RPC_S_SERVER_UNAVAILABLE);
     if (cli->no_login != NULL)
-        return cli->no_login;
+        return "";
     if (access(CONFIG_DEFAULT, F_OK) != 0)
         return "this machine is not a node yet: `holdfast cluster create` on the first one, then "
-               "`holdfast node invite NAME` there for each other; --connect HOST asks a node "
-               "elsewhere";
+               "`holdfast node invite NAME` there for each other. For a cluster elsewhere: "
+               "`holdfast login TOKEN`, or --connect HOST";
     return "check that holdfastd runs: `systemctl status holdfastd` tells why it has ended; "
            "--connect HOST asks another node";
 }
@@ -93,6 +93,9 @@ static const char *advice_if_refused(struct cli *cli, const struct call_outcome 
          * and resources, and it does not fit a cancel, which needs the state Pending. */
         if (strcmp(c->noun, "fence") == 0)
             return "holdfast fence list";
+        if (strcmp(c->noun, "access") == 0 || strcmp(c->noun, "user") == 0 ||
+            c->run == run_cluster_secure)
+            return ""; /* The message has the remedy. */
         if (c->run == run_group_cancel || c->run == run_operation_cancel)
             return "holdfast operation list";
         return c->operand == WORD_NODE ? arena_printf(a, "holdfast why %s", cli->operand) : NULL;
@@ -144,9 +147,10 @@ int exit_status_tell(struct cli *cli, const char *about, const struct call_outco
                                  : "give more time with --timeout, or ask another node");
         return CLI_TIMED_OUT;
     }
+    const char *why = cli->no_login != NULL ? cli->no_login : o->message;
     cli_report(cli, NULL, o->code,
-               o->message[0] == '\0' ? arena_printf(a, "no cluster reached at %s", cli->where)
-                                     : arena_printf(a, "no cluster reached: %s", o->message),
+               why[0] == '\0' ? arena_printf(a, "no cluster reached at %s", cli->where)
+                              : arena_printf(a, "no cluster reached: %s", why),
                advice_if_unreached(cli, o->code));
     return CLI_NO_CLUSTER;
 }

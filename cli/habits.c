@@ -18,6 +18,8 @@ static const struct {
     {"drain", "pause"},     {"standby", "pause"}, {"unpause", "resume"}, {"unstandby", "resume"},
     {"edit", "set"},        {"configure", "set"}, {"modify", "set"},     {"abort", "cancel"},
     {"online", "resume"},
+    {"add", "invite"},      {"create", "invite"}, {"delete", "remove"},  {"rm", "remove"},
+    {"allow", "grant"},     {"block", "deny"},    {"unblock", "undeny"},
 };
 
 struct found {
@@ -54,6 +56,8 @@ const char *habit_text(struct arena *a, const char *noun, const char *word)
         return "; `holdfast group online GROUP` forgets failures and starts what has failed";
     if (strcmp(word, "ban") == 0)
         return "; `holdfast resource owners RESOURCE remove NODE` keeps its group off a node";
+    if (noun != NULL && strcmp(noun, "user") == 0) /* Users are entries of the list of access. */
+        noun = strcmp(word, "add") == 0 || strcmp(word, "create") == 0 ? noun : "access";
     find_verb(a, noun, word, &f);
     for (size_t i = 0; i < sizeof habits / sizeof habits[0] && f.count == 0; i++)
         if (strcmp(habits[i].there, word) == 0)

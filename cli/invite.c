@@ -16,16 +16,18 @@ enum { MEMBERS_IN_TOKEN = 3, VALID_DAYS_MAX = INVITATION_VALID_S_MAX / 86400 };
 struct invite {
     struct cli *cli;
     const char *about, *name;
-    const char *role; /* "node", "read" or "full". */
+    const char *role; /* "node", "read" or "full"; NULL at first: what the user has. */
     uint64_t valid_ms;
-    bool replaces; /* A member has this name. */
+    bool replaces;            /* A member has this name. */
+    const struct value *user; /* The entry of the user who has this name; NULL: none. */
+    bool ends_open;           /* An invitation for this name is open. */
     struct token token;
     struct proof_keys keys;
 };
 
 static bool is_for_node(const struct invite *v)
 {
-    return strcmp(v->role, "node") == 0;
+    return v->role != NULL && strcmp(v->role, "node") == 0;
 }
 
 static const char *id_text(struct arena *a, const uint8_t *id, size_t len)
@@ -85,6 +87,56 @@ static int choose_members(struct invite *v)
     cli_report(v->cli, v->about, ERROR_CLUSTER_NODE_NOT_FOUND,
                "there is no other member that it could ask", "holdfast node list");
     return CLI_FAILED;
+}
+
+static bool has_name(const struct invite *v, const struct value *item)
+{
+    const char *name;
+
+    return value_get_str(item, "name", SIZE_MAX, &name) && name_equal(name, v->name);
+}
+
+/* Look for a user of this name. That user keeps its level, unless the command line has one. */
+static int find_user(struct invite *v)
+{
+    const struct value *list = NULL, *entries;
+    int status = cli_read(v->cli, "access.list", NULL, v->about, &list);
+
+    entries = status == CLI_DONE ? value_get_array(list, "entries") : NULL;
+    for (uint32_t i = 0; entries != NULL && i < entries->len; i++)
+        if (has_name(v, &entries->items[i]))
+            v->user = &entries->items[i];
+    if (v->role == NULL)
+        v->role = value_is_str(value_get(v->user, "access"), "full") ? "full" : "read";
+    return status;
+}
+
+static bool is_invited(const struct invite *v)
+{
+    const struct value *list = cli_read_quietly(v->cli, "invitation.list", NULL);
+
+    for (uint32_t i = 0; list != NULL && list->type == VALUE_ARRAY && i < list->len; i++) {
+        const struct value *one = &list->items[i];
+
+        if (has_name(v, one) && value_is_str(value_get(one, "state"), "open") &&
+            value_is_str(value_get(one, "role"), "node") == is_for_node(v))
+            return true;
+    }
+    return false;
+}
+
+static void tell_what_ends(const struct invite *v)
+{
+    struct arena *a = &v->cli->arena;
+    const char *name = text_clean(a, v->name, strlen(v->name));
+
+    if (v->ends_open)
+        fprintf(v->cli->io->err, "! the earlier token for %s is void now\n", name);
+    if (v->user != NULL)
+        fprintf(v->cli->io->err,
+                "! %s exists, with %s access: the login replaces that user's key. For a second "
+                "machine, invite another name\n",
+                name, text_field(a, v->user, "access"));
 }
 
 static int create(struct invite *v)
@@ -149,10 +201,15 @@ static int invite(struct cli *cli, const char *noun, const char *role)
         return CLI_FAILED;
     }
     int status = choose_members(&v);
-    if (status == CLI_DONE)
-        status = create(&v);
+    if (status == CLI_DONE && !is_for_node(&v))
+        status = find_user(&v);
     if (status != CLI_DONE)
         return status;
+    v.ends_open = is_invited(&v);
+    status = create(&v);
+    if (status != CLI_DONE)
+        return status;
+    tell_what_ends(&v);
     char *token = token_format(&v.token);
     status = show(&v, token);
     free(token);
@@ -168,5 +225,8 @@ int run_user_invite(struct cli *cli)
 {
     if (cli_has(cli, OPTION_READ) && cli_has(cli, OPTION_FULL))
         return cli_usage(cli, "--read and --full exclude each other");
-    return invite(cli, "user", cli_has(cli, OPTION_FULL) ? "full" : "read");
+    return invite(cli, "user",
+                  cli_has(cli, OPTION_FULL)   ? "full"
+                  : cli_has(cli, OPTION_READ) ? "read"
+                                              : NULL);
 }

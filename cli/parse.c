@@ -209,7 +209,7 @@ static int check_operand(struct cli *cli)
 {
     const struct command *command = cli->command;
     const char *what = command->operand == WORD_NEW_RESOURCE ? "GROUP/NAME"
-                       : command->operand == WORD_INVITATION ? "the id of an invitation"
+                       : command->operand == WORD_INVITATION ? "an invited name, or an id"
                        : command->operand == WORD_OPERATION  ? "the number of an operation"
                                                              : "a name";
     const char *slash;

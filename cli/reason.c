@@ -3,6 +3,7 @@
 
 #include "base/clock.h"
 #include "base/text.h"
+#include "cli/accounts.h"
 #include "cli/output.h"
 
 /* Get `between` and then `text`; "" if `text` is empty or "-". */
@@ -19,7 +20,8 @@ const char *text_event(const struct cli *cli, struct arena *a, const struct valu
     const char *object =
         arena_printf(a, "%s %s", text_field(a, event, "object"), text_field(a, event, "name"));
     const char *node = "";
-    const char *by = text_if_known(a, "  by ", text_field(a, value_get_map(event, "by"), "name"));
+    const char *by = text_if_known(
+        a, "  by ", account_text(cli, a, text_field(a, value_get_map(event, "by"), "name")));
 
     if (strcmp(cause, "-") == 0)
         cause = text_field(a, event, "cause");

@@ -55,7 +55,8 @@ static void show_refused(struct cli *cli, const struct value *check, const char 
     if (value_number(check, "more") > 0)
         fprintf(out, "  and %s more\n", text_field(a, check, "more"));
     fputs("For a caller on TCP:  holdfast user invite NAME --full   (or --read)\n"
-          "For a local user:     holdfast access grant uid:NUMBER\n",
+          "For a local user:     holdfast access grant uid:NUMBER\n"
+          "A node's `holdfast node join` is listed as a caller, too; that node needs nothing.\n",
           out);
 }
 

@@ -81,11 +81,18 @@ struct access_entry {
     struct key_id key; /* Of a user with a key. */
     enum access granted;
     bool denied;
+    char *by; /* The name of the author who made the grant or the invitation; or NULL. */
 };
 
-/* A grant sets the level, up or down. A grant to a denied name is refused: only ACCESS_REMOVE ends
- * a denial. */
-enum access_change { ACCESS_GRANT_READ = 1, ACCESS_GRANT_FULL, ACCESS_DENY, ACCESS_REMOVE };
+/* A grant sets the level, up or down. A grant to a denied name is refused: only ACCESS_UNDENY,
+ * which keeps the grant and the key, and ACCESS_REMOVE end a denial. */
+enum access_change {
+    ACCESS_GRANT_READ = 1,
+    ACCESS_GRANT_FULL,
+    ACCESS_DENY,
+    ACCESS_REMOVE,
+    ACCESS_UNDENY,
+};
 
 bool cluster_is_secured(const struct cluster *c);
 /* Return whether an administrator has ever opened the cluster again. From then on the cluster's own
@@ -142,9 +149,11 @@ struct invitation {
     uint64_t until_ms;     /* On the clock of cluster_call_ms(). */
     struct key_id used_by; /* Only this key may use it again: its answer may have been lost. */
     struct author by;      /* The maker. The invitation goes when the maker loses full access. */
+    char *by_name;         /* The maker's name at that time: its key may be unlisted by now. */
 };
 
-/* Used and expired invitations are kept for a while, so that a refusal can say which it is. */
+/* A name has at most one open invitation as a user, and one as a node: a new one ends the old one.
+ * Used and expired invitations are kept for a while, so that a refusal can say which it is. */
 const struct invitation *cluster_invitation(const struct cluster *c,
                                             const struct invitation_id *id); /* Or NULL. */
 /* Walk in order of creation. Start with NULL; NULL is the end. */

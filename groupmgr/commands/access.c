@@ -50,7 +50,7 @@ uint32_t entry_grant_check(const struct access_entry *e, struct reply *reply)
     if (!e->denied)
         return 0;
     return refuse(reply, ERROR_INVALID_STATE,
-                  "a denial wins over every grant: first `holdfast access remove %s`",
+                  "a denial wins over every grant: first `holdfast access undeny %s`",
                   shell_word(e->name).text);
 }
 
@@ -61,7 +61,7 @@ static uint32_t access_set_check(const struct cluster *c, const struct command *
     enum entry_form form = entry_form_of(cmd->name, &number);
     bool grants = change == ACCESS_GRANT_READ || change == ACCESS_GRANT_FULL;
 
-    if (!grants && change != ACCESS_DENY && change != ACCESS_REMOVE)
+    if (!grants && change != ACCESS_DENY && change != ACCESS_REMOVE && change != ACCESS_UNDENY)
         return refuse(reply, ERROR_INVALID_PARAMETER, "change %u", change);
     if ((form == ENTRY_UID && number == 0) || (cmd->name != NULL && name_equal(cmd->name, "root")))
         return refuse(reply, ERROR_INVALID_PARAMETER,
@@ -76,7 +76,7 @@ static uint32_t access_set_check(const struct cluster *c, const struct command *
                       "granted access",
                       cmd->name);
     const struct access_entry *e = entry_find(c, cmd->name);
-    if (e == NULL && change == ACCESS_REMOVE)
+    if (e == NULL && (change == ACCESS_REMOVE || change == ACCESS_UNDENY))
         return refuse(reply, ERROR_NOT_FOUND, "the list of access has no entry %s", cmd->name);
     if (e == NULL && form == ENTRY_USER)
         return refuse(reply, ERROR_NOT_FOUND,
@@ -88,6 +88,17 @@ static uint32_t access_set_check(const struct cluster *c, const struct command *
     return grants ? entry_grant_check(e, reply) : 0;
 }
 
+static void undeny(struct cluster *c, struct access_entry *e)
+{
+    if (!e->denied)
+        return;
+    access_event(c, CAUSE_ACCESS_CHANGED, "%s is no longer denied", e->name);
+    e->denied = false;
+    if (e->granted == ACCESS_NONE)
+        entry_remove(c, e);
+    access_changed(c);
+}
+
 uint32_t apply_access_set(struct cluster *c, const struct command *cmd, struct reply *reply)
 {
     uint32_t change = cmd->access.change, code = access_set_check(c, cmd, reply);
@@ -96,6 +107,10 @@ uint32_t apply_access_set(struct cluster *c, const struct command *cmd, struct r
     if (code != 0)
         return code;
     struct access_entry *e = entry_find(c, cmd->name);
+    if (change == ACCESS_UNDENY) {
+        undeny(c, e);
+        return 0;
+    }
     if (e == NULL)
         e = entry_insert(c, cmd->name);
     if (change == ACCESS_REMOVE) {
@@ -114,6 +129,7 @@ uint32_t apply_access_set(struct cluster *c, const struct command *cmd, struct r
         access_event(c, CAUSE_ACCESS_CHANGED, "%s %s", e->name,
                      level == ACCESS_FULL ? "has full access" : "may read");
         e->granted = level;
+        entry_set_by(e, author_name(c, &cmd->by).text);
     }
     invitations_limit(c, cmd->name, level);
     access_changed(c);

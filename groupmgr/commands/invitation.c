@@ -36,6 +36,19 @@ static struct invitation *oldest_spent(const struct cluster *c)
     return NULL;
 }
 
+/* Find the open invitation that the new one `cmd` takes the place of; NULL: there is none. */
+static struct invitation *predecessor(const struct cluster *c, const struct command *cmd)
+{
+    for (unsigned at = 0; cmd->name != NULL && at < c->access.invitation_count; at++) {
+        struct invitation *i = &c->access.invitations[at];
+
+        if (!is_used(i) && !is_expired(c, i) && name_equal(i->name, cmd->name) &&
+            (i->role == INVITE_NODE) == (cmd->invite.role == INVITE_NODE))
+            return i;
+    }
+    return NULL;
+}
+
 static uint32_t guest_name_check(const struct cluster *c, const struct command *cmd,
                                  struct reply *reply)
 {
@@ -67,7 +80,8 @@ static uint32_t create_check(const struct cluster *c, const struct command *cmd,
                       cmd->by.node);
     if (invitation_find(c, &cmd->invite.id) != NULL)
         return refuse(reply, ERROR_ALREADY_EXISTS, "there is an invitation with this id");
-    if (c->access.invitation_count == INVITATIONS_MAX && oldest_spent(c) == NULL)
+    if (c->access.invitation_count == INVITATIONS_MAX && oldest_spent(c) == NULL &&
+        predecessor(c, cmd) == NULL)
         return refuse(reply, ERROR_NOT_ENOUGH_QUOTA,
                       "%u invitations are open: `holdfast access revoke` makes room",
                       (unsigned)INVITATIONS_MAX);
@@ -97,6 +111,8 @@ uint32_t apply_invitation_create(struct cluster *c, const struct command *cmd, s
 
     if (code != 0)
         return code;
+    struct author_text maker = author_name(c, &cmd->by);
+    struct invitation *former = predecessor(c, cmd);
     struct invitation i = {
         .id = cmd->invite.id,
         .name = (char *)cmd->name,
@@ -104,7 +120,12 @@ uint32_t apply_invitation_create(struct cluster *c, const struct command *cmd, s
         .secrets = cmd->invite.secrets,
         .until_ms = now_ms < UINT64_MAX - valid_ms ? now_ms + valid_ms : UINT64_MAX,
         .by = cmd->by,
+        .by_name = maker.text,
     };
+    if (former != NULL) {
+        access_event(c, CAUSE_INVITATION_REVOKED, "for %s: there is a new one", former->name);
+        invitation_remove(c, former);
+    }
     invitations_make_room(c);
     invitation_insert(c, &i);
     access_event(c, CAUSE_INVITED, "%s, %s, for %u s", i.name, as[i.role], valid_s);
@@ -189,11 +210,15 @@ uint32_t apply_user_join(struct cluster *c, const struct command *cmd, struct re
         return code;
     if (e == NULL)
         e = entry_insert(c, i->name);
+    struct key_id former = e->key;
+    bool replaces = !key_id_is_none(&former) && !key_id_equal(&former, key);
     e->key = *key;
     e->granted = level_of(i->role);
+    entry_set_by(e, i->by_name);
     invitation_use(c, i, key);
-    access_event(c, CAUSE_ACCESS_CHANGED, "%s has logged in with %s, and %s", e->name,
-                 key_id_brief(key).text,
+    access_event(c, CAUSE_ACCESS_CHANGED, "%s has logged in with %s%s%s, and %s", e->name,
+                 key_id_brief(key).text, replaces ? " in the place of " : "",
+                 replaces ? key_id_brief(&former).text : "",
                  e->granted == ACCESS_FULL ? "has full access" : "may read");
     access_changed(c);
     return 0;

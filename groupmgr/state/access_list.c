@@ -109,11 +109,18 @@ struct access_entry *entry_insert(struct cluster *c, const char *name)
     return &a->entries[at];
 }
 
+void entry_set_by(struct access_entry *e, const char *name)
+{
+    free(e->by);
+    e->by = xstrdup(name);
+}
+
 void entry_remove(struct cluster *c, struct access_entry *e)
 {
     struct access_lists *a = &c->access;
 
     free(e->name);
+    free(e->by);
     memmove(e, e + 1, (--a->entry_count - (size_t)(e - a->entries)) * sizeof *e);
 }
 
@@ -214,6 +221,7 @@ void invitation_insert(struct cluster *c, const struct invitation *i)
     assert(a->invitation_count < INVITATIONS_MAX);
     copy.name = xstrdup(i->name);
     copy.by = author_copy(&i->by);
+    copy.by_name = xstrdup(i->by_name);
     a->invitations = xrealloc(a->invitations, (a->invitation_count + 1) * sizeof copy);
     a->invitations[a->invitation_count++] = copy;
     a->digested = false;
@@ -224,6 +232,7 @@ void invitation_remove(struct cluster *c, struct invitation *i)
     struct access_lists *a = &c->access;
 
     free(i->name);
+    free(i->by_name);
     author_release(&i->by);
     memmove(i, i + 1, (--a->invitation_count - (size_t)(i - a->invitations)) * sizeof *i);
     a->digested = false;
@@ -319,8 +328,10 @@ void access_release(struct cluster *c)
 
     while (a->invitation_count > 0)
         invitation_remove(c, &a->invitations[a->invitation_count - 1]);
-    for (unsigned i = 0; i < a->entry_count; i++)
+    for (unsigned i = 0; i < a->entry_count; i++) {
         free(a->entries[i].name);
+        free(a->entries[i].by);
+    }
     free(a->entries);
     free(a->nodes);
     free(a->invitations);

@@ -25,6 +25,7 @@ struct access_entry *entry_find(const struct cluster *c, const char *name);
 struct access_entry *entry_with_key(const struct cluster *c, const struct key_id *key);
 /* Insert an entry that grants nothing. Pointers to other entries become invalid. */
 struct access_entry *entry_insert(struct cluster *c, const char *name);
+void entry_set_by(struct access_entry *e, const char *name); /* Copies `name`, which may be NULL. */
 void entry_remove(struct cluster *c, struct access_entry *e);
 
 uint32_t node_with_key(const struct cluster *c, const struct key_id *key); /* 0: none. */

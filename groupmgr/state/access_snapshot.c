@@ -15,6 +15,7 @@ static void entry_fields(const void *object, struct field_writer *w)
     field_fixed(w, "key", &e->key, sizeof e->key);
     field_uint(w, "granted", (uint64_t)e->granted);
     field_bool(w, "denied", e->denied);
+    field_str(w, "by", e->by);
 }
 
 static void node_keys_fields(const void *object, struct field_writer *w)
@@ -37,6 +38,7 @@ static void invitation_fields(const void *object, struct field_writer *w)
     field_uint(w, "until_ms", i->until_ms);
     field_fixed(w, "used_by", &i->used_by, sizeof i->used_by);
     author_write(w, &i->by);
+    field_str(w, "by", i->by_name);
 }
 
 static void lists_fields(const void *object, struct field_writer *w)
@@ -96,6 +98,7 @@ static bool entry_read(struct cluster *c, struct field_reader *r)
     read_fixed(r, "key", &e->key, sizeof e->key);
     e->granted = (enum access)read_uint(r, "granted", ACCESS_FULL);
     e->denied = read_bool(r, "denied");
+    entry_set_by(e, read_str(r, "by"));
     return true;
 }
 
@@ -124,6 +127,7 @@ static bool invitation_read(struct cluster *c, struct field_reader *r)
     i.until_ms = read_uint(r, "until_ms", UINT64_MAX);
     read_fixed(r, "used_by", &i.used_by, sizeof i.used_by);
     author_read(r, &a, &i.by);
+    i.by_name = (char *)read_str(r, "by");
     valid = i.name != NULL && c->access.invitation_count < INVITATIONS_MAX &&
             invitation_find(c, &i.id) == NULL;
     if (valid)

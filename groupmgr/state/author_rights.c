@@ -166,7 +166,7 @@ struct author_text author_refusal(const struct cluster *c, const struct author *
         snprintf(t.text, size, "a guest may only join: connect again once it has joined");
     else if (s.denial != NULL)
         snprintf(t.text, size,
-                 "%.64s is denied access. An administrator can lift that: `holdfast access remove "
+                 "%.64s is denied access. An administrator can lift that: `holdfast access undeny "
                  "%s`",
                  name.text, shell_word(s.denial->name).text);
     else if (who->kind == AUTHOR_UNIX && who->uid == UNMAPPED_ID)

@@ -1,5 +1,6 @@
 #include "groupmgr/state/authorship.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -29,11 +30,27 @@ static const struct authorship *keep(struct cluster *c, const struct authorship 
     return &r->by;
 }
 
+/* A guest's key has no name yet, so name the guest after the maker of its invitation. */
+static struct author_text name_of(const struct cluster *c, const struct command *cmd)
+{
+    const struct invitation *i = NULL;
+    struct author_text t;
+
+    if (cmd->by.kind == AUTHOR_GUEST && cmd->kind == COMMAND_USER_JOIN)
+        i = cluster_invitation(c, &cmd->user_join.invitation);
+    if (cmd->by.kind == AUTHOR_GUEST && cmd->kind == COMMAND_NODE_JOIN)
+        i = cluster_invitation(c, &cmd->join.invitation);
+    if (i == NULL || i->by_name == NULL ||
+        (size_t)snprintf(t.text, sizeof t.text, "a guest of %s", i->by_name) >= sizeof t.text)
+        return author_name(c, &cmd->by);
+    return t;
+}
+
 const struct authorship *authorship_of(struct cluster *c, const struct command *cmd)
 {
     if (c->level < ACCESS_LEVEL || cmd->by.kind == AUTHOR_CLUSTER)
         return NULL;
-    struct author_text name = author_name(c, &cmd->by);
+    struct author_text name = name_of(c, cmd);
     struct authorship by = {.index = c->index,
                             .stamp_ms = c->now_ms,
                             .command = cmd->kind,

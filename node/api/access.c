@@ -1,4 +1,5 @@
-/* The calls about the list of access: access.list, access.grant, access.deny and access.remove.
+/* The calls about the list of access: access.list, access.grant, access.deny, access.undeny and
+ * access.remove.
  *
  *   peer.seen  -> [{name, address, ago_ms}…]: each name of an entry that fits one of that node's
  *                 sightings (seen.h) */
@@ -43,6 +44,12 @@ uint32_t build_access_grant(struct building *b)
 uint32_t build_access_deny(struct building *b)
 {
     b->cmd.access.change = ACCESS_DENY;
+    return build_named(b);
+}
+
+uint32_t build_access_undeny(struct building *b)
+{
+    b->cmd.access.change = ACCESS_UNDENY;
     return build_named(b);
 }
 
@@ -141,11 +148,12 @@ static void write_entry(const struct access_entry *e, const struct last_seen *se
 
     if (!has_key)
         snprintf(kind, sizeof kind, "%.*s", (int)strcspn(e->name, ":"), e->name);
-    sink_map(s, 6);
+    sink_map(s, 7);
     sink_kv_str(s, "name", e->name);
     sink_kv_str(s, "kind", kind);
     sink_kv_str(s, "access", api_access_name(e->granted));
     sink_kv_bool(s, "denied", e->denied);
+    sink_kv_str(s, "by", e->by);
     sink_kv_str(s, "key", has_key ? key_id_text(&e->key).text : NULL);
     if (seen->node == NULL) {
         sink_kv_str(s, "last_seen", NULL);

@@ -163,9 +163,15 @@ static const char *spent_fault(struct guest *g, const struct invitation *i)
 
     if (is_used ? is_repeated : relay_now_ms(g->api->config.relay) <= i->until_ms)
         return NULL;
+    if (is_used) /* A new token for the same name would replace the guest that has come. */
+        return arena_printf(&g->arena,
+                            "the invitation of %s was used already. Another machine needs a name "
+                            "of its own: `holdfast %s invite NAME`",
+                            i->name, noun);
     return arena_printf(
-        &g->arena, "the invitation of %s %s. Ask for a new token: `holdfast %s invite %s`", i->name,
-        is_used ? "was used already" : "has expired", noun, shell_word(i->name).text);
+        &g->arena,
+        "the invitation of %s has expired. Ask for a new token: `holdfast %s invite %s%s`", i->name,
+        noun, shell_word(i->name).text, i->role == INVITE_ADMINISTRATOR ? " --full" : "");
 }
 
 static const char *token_fault(struct guest *g)

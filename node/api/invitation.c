@@ -85,7 +85,7 @@ static void view_invitation(const struct cluster *c, const struct invitation *i,
         id[at] = DIGITS[i->id.bytes[at / 2] >> (at % 2 == 0 ? 4 : 0) & 0xf];
     sink_map(s, 7);
     sink_kv_str(s, "id", id);
-    sink_kv_str(s, "by", author_name(c, &i->by).text);
+    sink_kv_str(s, "by", i->by_name);
     sink_kv_str(s, "name", i->name);
     sink_kv_str(s, "role", role_names[i->role]);
     sink_kv_str(s, "state", is_open ? "open" : is_used ? "used" : "expired");

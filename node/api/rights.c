@@ -91,6 +91,9 @@ static uint32_t judge_full(const struct request *r, char fault[PARAMS_FAULT_BYTE
         cluster_access(state_of(r->api), who) == ACCESS_READ)
         snprintf(fault, PARAMS_FAULT_BYTES, "%s needs full access: be root or the daemon's user",
                  r->method->does == CHANGES ? "changing the cluster" : r->method->name);
+    else if (code == ERROR_ACCESS_DENIED && r->method->does != CHANGES)
+        snprintf(fault, PARAMS_FAULT_BYTES, "%s needs full access: %s", r->method->name,
+                 author_refusal(state_of(r->api), who, ACCESS_FULL).text);
     return code;
 }
 

@@ -66,6 +66,7 @@ static const struct method methods[] = {
     CALL("access.list", READ, READS, SERVE(access_list)),
     CALL("access.grant", FULL, CHANGES, BUILD(ACCESS_SET, access_grant), NAME, TEXT("access")),
     CALL("access.deny", FULL, CHANGES, BUILD(ACCESS_SET, access_deny), NAME),
+    CALL("access.undeny", FULL, CHANGES, BUILD(ACCESS_SET, access_undeny), NAME),
     CALL("access.remove", FULL, CHANGES, BUILD(ACCESS_SET, access_remove), NAME),
     CALL("cluster.secure", FULL, CHANGES, BUILD_BY(secure, CLUSTER_SECURE, secure), BOOL("check"),
          BOOL("off")),

@@ -56,7 +56,7 @@ Test(access, list_shows_a_denial_instead_of_the_grant)
         "{\"secured\":false,\"unanswered\":[\"n3\"],\"entries\":[{\"name\":\"gid:27\","
         "\"kind\":\"gid\",\"access\":\"full\",\"denied\":true}]}";
 
-    SAYS(list, "gid       denied\n", "access", "list");
+    SAYS(list, "gid       denied", "access", "list");
     SAYS(list, "! no answer from n3", "access", "list");
     SAYS(list, "! the cluster is open", "access", "list");
     SAYS(list, "gid:27\n", "--complete", "access", "remove", "g");
@@ -97,4 +97,34 @@ Test(access, events_and_operations_name_their_author)
     SAYS(list, "asked by ops (key, from 10.0.0.7:5, at n2) in command 42", "events", "--verbose");
     SAYS(list, " ops ", "operation", "list");
     SAYS("{\"node\":{},\"asked\":" BY "}", "The last request came from ops (key", "why", "n1");
+}
+
+Test(access, accounts_are_looked_up_by_the_command)
+{
+    struct fake *f = fake_start(answer_with, "{}");
+    struct run r = RUN(f, "access", "grant", "gid:no such group");
+
+    cr_expect(r.status == 2 && strstr(r.err, "has no group"), "%s", r.err);
+    SAYS("{}", "access of gid:0 (root): read", "access", "grant", "gid:root");
+    SAYS("{\"you\":{\"name\":\"uid:0\",\"kind\":\"unix\"}}", "uid:0 (root)", "whoami");
+    run_release(&r);
+    fake_stop(f);
+}
+
+Test(access, verbs_of_users_point_to_the_list_of_access)
+{
+    struct run r = RUN(NULL, "user", "remove", "bob");
+
+    cr_expect(strstr(r.err, "did you mean `holdfast access remove`"), "%s", r.err);
+    run_release(&r);
+}
+
+Test(access, a_subject_as_openssl_prints_it_is_refused)
+{
+    struct fake *f = fake_start(answer_with, "{}");
+    struct run r = RUN(f, "access", "deny", "subject:O = Example, CN = ops");
+
+    cr_expect(r.status == 2 && strstr(r.err, "holdfast whoami"), "%s", r.err);
+    run_release(&r);
+    fake_stop(f);
 }

@@ -82,6 +82,7 @@ static const char *const lines[][8] = {
     {"access", "list"},
     {"access", "grant", "uid:5"},
     {"access", "deny", "uid:5"},
+    {"access", "undeny", "uid:5"},
     {"access", "remove", "uid:5"},
     {"access", "revoke", "0a"},
     {"whoami"},

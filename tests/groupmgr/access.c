@@ -38,11 +38,13 @@ static uint32_t apply_fast(struct world *w, const struct command *cmd)
 
 static uint32_t invite(struct world *w, unsigned token, uint32_t valid_s)
 {
+    char name[32];
     struct command cmd = {.kind = COMMAND_INVITATION_CREATE,
                           .by = root,
-                          .name = "ops",
+                          .name = name,
                           .invite = {.role = INVITE_READER, .valid_s = valid_s}};
 
+    snprintf(name, sizeof name, "ops%u", token % 10000);
     memcpy(cmd.invite.id.bytes, &token, sizeof token);
     return apply_fast(w, &cmd);
 }
@@ -69,7 +71,7 @@ Test(access, each_account_has_one_spelling)
     for (size_t i = 0; i < sizeof wrong / sizeof wrong[0]; i++)
         cr_assert_eq(change(&w, wrong[i], ACCESS_DENY), ERROR_INVALID_NAME, "name %zu", i);
     check_code(change(&w, "uid:1", 0), ERROR_INVALID_PARAMETER);
-    check_code(change(&w, "uid:1", ACCESS_REMOVE + 1), ERROR_INVALID_PARAMETER);
+    check_code(change(&w, "uid:1", ACCESS_UNDENY + 1), ERROR_INVALID_PARAMETER);
     cr_assert_eq(cluster_access_index(w.cluster), 0);
     check_code(change(&w, "uid:4294967294", ACCESS_DENY), 0);
     cr_assert_eq(cluster_access_index(w.cluster), cluster_index(w.cluster));
@@ -114,6 +116,7 @@ Test(access, expired_invitation_makes_room)
     check_code(invite(&w, 1000, 0), 0);
     cr_assert_null(cluster_invitation(w.cluster, &(struct invitation_id){{9}}));
     check_code(invite(&w, 1001, 0), ERROR_NOT_ENOUGH_QUOTA);
+    check_code(invite(&w, 11000, 0), 0); /* The name of 1000, whose place it takes. */
     check_restored(&w);
     world_teardown(&w);
 }

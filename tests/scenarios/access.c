@@ -72,15 +72,16 @@ static void take_join(struct stage *s, struct words *w, struct draft *d)
         d->flags = NODE_JOIN_REPLACE;
 }
 
-/* access grant NAME read|full; access deny|remove NAME */
+/* access grant NAME read|full; access deny|undeny|remove NAME */
 static void take_change(struct stage *s, struct words *w, struct draft *d)
 {
-    static const char *const changes[] = {"grant", "deny", "remove", NULL};
+    static const char *const changes[] = {"grant", "deny", "undeny", "remove", NULL};
+    static const uint32_t flags[] = {0, ACCESS_DENY, ACCESS_UNDENY, ACCESS_REMOVE};
     uint32_t change = one_of(s, w, changes);
 
     d->kind = COMMAND_ACCESS_SET;
     d->name = needed(s, w, "a name");
-    d->flags = change == 0 ? one_of(s, w, levels) : change == 1 ? ACCESS_DENY : ACCESS_REMOVE;
+    d->flags = change == 0 ? one_of(s, w, levels) : flags[change];
 }
 
 static bool take_command(struct stage *s, struct words *w, struct draft *d)

@@ -65,7 +65,7 @@ def test_who_may_not_join_is_told_why_and_writes_nothing(s):
     def join(*words):
         return refused(s, "node", "join", *words, *s.place("n9"))
 
-    short, token = s.token("n1", "node", "n9", "--valid", "1s"), s.token("n1", "node", "n9")
+    short, token = s.token("n1", "node", "n7", "--valid", "1s"), s.token("n1", "node", "n9")
     assert "`holdfast node invite n9`" in join(s.address("n1"), "--name", "n9")
     assert "invites n9, not n8" in join(token, "--name", "n8")
     assert "invites the user eve, not a node" in join(s.token("n1", "user", "eve"))
@@ -76,8 +76,8 @@ def test_who_may_not_join_is_told_why_and_writes_nothing(s):
     s.on("n2", "access", "revoke", derived(token, "id")[:16].hex())
     assert "it was revoked" in join(token)
     wait_for(lambda: "expired" in s.on("n1", "access", "list", "--invitations"))
-    assert "of n9 has expired" in join(at(s, short, "n1"))
-    s.wait_for_log("n1", "peer.preview: the invitation of n9 has expired")
+    assert "of n7 has expired" in join(at(s, short, "n1"))
+    s.wait_for_log("n1", "peer.preview: the invitation of n7 has expired")
     assert not s.config("n9").exists() and not (s.dir / "n9").exists()
 
 
@@ -201,3 +201,39 @@ def test_a_node_whose_answer_was_lost_asks_again(s):
     s.start("n6")
     s.wait_until_up("n6")
     assert not (s.dir / "n6" / "invitation").exists()
+
+
+def test_a_second_invitation_ends_the_first_and_keeps_the_level(s):
+    lost = s.token("n1", "user", "lisa", "--full")
+    again = s.run("--socket", s.dir / "n1" / "api.sock", "user", "invite", "lisa", "--full")
+    assert "earlier token for lisa is void" in again.stderr
+    s.run("login", again.stdout.split()[-1], user="lisa")
+    assert "it was revoked" in refused(s, "login", lost, user="finder")
+    assert "  by a guest of " in s.on("n1", "events", "--limit", "1")
+
+    said = s.on("n1", "user", "invite", "lisa")
+    assert "may then do everything" in said and "replaces that user's key" in said
+    assert " 3 h " in s.on("n1", "access", "list", "--invitations").splitlines()[-1]
+    s.on("n1", "access", "revoke", "lisa")
+    assert "none is open" in s.on("n1", "access", "revoke", "lisa", status=1)
+
+
+def test_a_denial_is_lifted_and_a_removal_names_what_stays(s):
+    chris = ["--connect", "login:site"]
+    s.run("login", s.token("n1", "user", "chris", "--full"), user="chris")
+    s.on("n1", "access", "deny", "chris")
+    assert "try:" not in s.on("n1", "access", "grant", "chris", status=1)
+    s.on("n1", "access", "undeny", "chris")
+    s.run(*chris, "access", "grant", "uid:2005", user="chris")
+    s.run("login", s.run(*chris, "user", "invite", "pal", user="chris").stdout.split()[-1],
+          user="pal")
+    assert "needs full access" in refused(s, *chris, "resource", "logs", "x", user="pal")
+    assert "that chris gave them: pal, uid:2005" in s.on("n1", "access", "remove", "chris")
+    listed = s.ask("n1", "access", "list", "--invitations")
+    assert [i["by"] for i in listed if i["name"] == "pal"] == ["chris"]
+
+
+def test_the_folders_above_a_login_for_a_service_let_it_through(s):
+    folder = s.dir / "etc" / "clusters" / "site"
+    s.run("login", s.token("n1", "user", "monitor"), "--folder", folder)
+    assert [p.stat().st_mode & 0o777 for p in (folder.parent, folder)] == [0o755, 0o700]
