@@ -88,6 +88,13 @@ static void follow_show(const struct cli *cli, struct arena *a, const struct val
     fflush(cli->io->out);
 }
 
+/* A node that is back without a quorum cannot tell who may read. That is no reason to give up. */
+static bool is_passing(struct cli *cli, uint32_t code)
+{
+    (void)cli;
+    return code == ERROR_NOT_READY;
+}
+
 static int subscribe(struct cli *cli, uint64_t since)
 {
     const struct value *answer;
@@ -96,9 +103,11 @@ static int subscribe(struct cli *cli, uint64_t since)
     int status;
 
     call_init(&call, "events.follow", false);
+    call.explain = is_passing;
     call_uint(&call, "since", since);
     if (wants_candidates(cli))
         call_true(&call, "candidates");
+    cli->refused = 0;
     status = cli_call(cli, &call, NULL, &a, &answer);
     arena_release(&a);
     return status;
@@ -173,8 +182,10 @@ static int follow(struct cli *cli, uint64_t since)
     struct timespec pause = {.tv_nsec = 100 * 1000000L};
     int status;
 
-    while ((status = subscribe(cli, since)) == CLI_DONE) {
-        if (!follow_connection(cli, &since)) {
+    while ((status = subscribe(cli, since)) == CLI_DONE || is_passing(cli, cli->refused)) {
+        if (status != CLI_DONE)
+            cli_disconnect(cli);
+        if (status == CLI_DONE ? !follow_connection(cli, &since) : patience_ms(cli) == 0) {
             cli_report(cli, NULL, ERROR_TIMEOUT,
                        arena_printf(&cli->arena, "followed for %s",
                                     text_duration(&cli->arena, cli->timeout_ms)),

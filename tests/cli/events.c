@@ -158,3 +158,21 @@ Test(events, followed_as_json_are_a_document_a_line)
     run_release(&r);
     fake_stop(f);
 }
+
+static void not_ready_at_first(const struct fake_request *request, struct fake_answer *answer,
+                               void *data)
+{
+    cluster_answers(request, answer, data);
+    if (strcmp(request->method, "events.follow") == 0)
+        answer->code = request->seen == 0 ? ERROR_NOT_READY : ERROR_ACCESS_DENIED;
+}
+
+Test(events, following_waits_for_a_node_that_has_not_caught_up)
+{
+    struct fake *f = fake_start(not_ready_at_first, NULL);
+    struct run r = RUN(f, "events", "--follow");
+
+    cr_expect(strstr(r.err, "ERROR_ACCESS_DENIED") && !strstr(r.err, "NOT_READY"), "%s", r.err);
+    run_release(&r);
+    fake_stop(f);
+}
