@@ -17,9 +17,8 @@ static const struct {
     {"log", "logs"},        {"migrate", "move"},  {"relocate", "move"},  {"failover", "move"},
     {"drain", "pause"},     {"standby", "pause"}, {"unpause", "resume"}, {"unstandby", "resume"},
     {"edit", "set"},        {"configure", "set"}, {"modify", "set"},     {"abort", "cancel"},
-    {"online", "resume"},
-    {"add", "invite"},      {"create", "invite"}, {"delete", "remove"},  {"rm", "remove"},
-    {"allow", "grant"},     {"block", "deny"},    {"unblock", "undeny"},
+    {"online", "resume"},   {"add", "invite"},    {"create", "invite"},  {"delete", "remove"},
+    {"rm", "remove"},       {"allow", "grant"},   {"block", "deny"},     {"unblock", "undeny"},
 };
 
 struct found {
