@@ -5,6 +5,7 @@
 #include <libgen.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/error.h"
@@ -34,6 +35,27 @@ static int check_place(struct cli *cli)
                    : "this user has no home for a login",
                "the token is still good: repeat this with --folder DIR");
     return CLI_FAILED;
+}
+
+/* Refuse a --folder in which the login would overwrite files: another login, or a program's own
+ * key, which often has the same name. */
+static int check_vacancy(struct cli *cli)
+{
+    struct arena *a = &cli->arena;
+    const struct tls_files key = login_key_files(login_new(a, cli->options[OPTION_FOLDER]));
+    const char *const paths[] = {key.key, key.certificate};
+    struct stat st;
+
+    for (size_t i = 0; i < sizeof paths / sizeof paths[0]; i++) {
+        if (lstat(paths[i], &st) != 0)
+            continue;
+        cli_report(cli, "login", ERROR_ALREADY_EXISTS,
+                   arena_printf(a, "the login would overwrite %s", paths[i]),
+                   "the token is still good: choose another folder; if this one has an earlier "
+                   "login, `holdfast logout FOLDER` removes that");
+        return CLI_FAILED;
+    }
+    return CLI_DONE;
 }
 
 /* Ask for the keys of the nodes, on the connection on which the member has proved itself. */
@@ -112,6 +134,8 @@ int run_login(struct cli *cli)
     int status = visit_read_token(&v, &token);
     if (status == CLI_DONE)
         status = check_place(cli);
+    if (status == CLI_DONE && cli_has(cli, OPTION_FOLDER))
+        status = check_vacancy(cli);
     if (status == CLI_DONE)
         status = read_identity(&v, &identity);
     if (status == CLI_DONE)

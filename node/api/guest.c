@@ -203,16 +203,18 @@ static const char *token_fault(struct guest *g)
 static const char *adding_fault(struct guest *g)
 {
     const char *name = g->name != NULL ? g->name : "NAME";
+    bool by_secret = g->claim.kind == PROOF_SECRET;
 
-    /* The keyring of a founder is secured before the state is. */
+    /* An authority vouches for users and evicted nodes, too, so JoinSecret does not apply to it.
+     * The keyring of a founder is secured before the state is. */
     if (keyring_is_secured(g->api->config.keyring) &&
-        cluster_settings(cluster_of(g))->join_secret != JOIN_SECRET_ALWAYS)
-        return arena_printf(
-            &g->arena,
-            "%s admits only founders. Run `holdfast node invite %s` on a member, and give its "
-            "token to `holdfast node join`; or `holdfast cluster set JoinSecret=always`",
-            g->claim.kind == PROOF_SECRET ? "the founders' secret" : "the authority",
-            shell_word(name).text);
+        (!by_secret || cluster_settings(cluster_of(g))->join_secret != JOIN_SECRET_ALWAYS))
+        return arena_printf(&g->arena,
+                            "%s admits only founders. Run `holdfast node invite %s` on a member, "
+                            "and give its token to `holdfast node join`%s",
+                            by_secret ? "the founders' secret" : "the authority",
+                            shell_word(name).text,
+                            by_secret ? "; or `holdfast cluster set JoinSecret=always`" : "");
     if (g->name == NULL)
         return "a node must tell its `name`";
     if (g->claim.kind == PROOF_AUTHORITY && !proof_is_vouched_as(&g->tls, g->name))

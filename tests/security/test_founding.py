@@ -109,7 +109,7 @@ def test_an_authority_stands_in_for_the_secret():
         assert [n["name"] for n in s.ask("n1", "node", "list")] == ["n1", "n2"]
         s.on("n1", "cluster", "set", "JoinSecret=always")
         s.ask_to_join("n4", "n1", tls_section(s, "n4"))
-        s.wait_until_up("n4")
+        s.wait_for_log("n4", "the authority admits only founders")
 
 
 def test_a_cluster_create_that_was_cut_off_begins_no_open_cluster():

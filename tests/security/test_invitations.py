@@ -119,6 +119,17 @@ def test_a_folder_that_cannot_be_written_does_not_use_the_token_up(s):
     s.run("--connect", s.address("n1"), "group", "create", "web", user="service")
 
 
+def test_a_login_overwrites_no_key(s):
+    token, folder = s.token("n1", "user", "shop"), s.dir / "shop"
+    folder.mkdir()
+    (folder / "key.pem").write_text("the shop's own")
+    assert "would overwrite" in s.run("login", token, "--folder", folder, status=1).stderr
+    assert (folder / "key.pem").read_text() == "the shop's own"
+    s.run("login", token, "--folder", folder / "login")
+    s.run("logout", folder / "login")
+    assert not (folder / "login").exists()
+
+
 def test_of_many_with_one_token_one_gets_in(s):
     token = s.token("n1", "user", "many")
     with concurrent.futures.ThreadPoolExecutor(6) as pool:
