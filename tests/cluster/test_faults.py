@@ -227,8 +227,8 @@ SENDER = """
 import socket, sys
 s = socket.create_connection((sys.argv[1], int(sys.argv[2])), timeout=60)
 print("connected", s.getsockname()[1], flush=True)
-sys.stdin.readline()
-s.sendall(b"\\xc1" * 8)     # Nothing in MessagePack begins with this: it is logged.
+method = sys.stdin.readline().strip().encode()
+s.sendall(bytes([0x94, 0, 1, 0xa0 + len(method)]) + method + bytes([0x80]))  # A stranger's call.
 sys.stdin.readline()
 """
 
@@ -248,11 +248,12 @@ def connection(cluster, source, target):
 
 
 def send_rubbish(cluster, process, target):
-    """A function: has it come to `target` since?"""
-    before = log(cluster, target).count("connection closed")
-    process.stdin.write("\n")
+    """A function: has it come to `target` since? The journal only counts repeated refusals, so
+    each call has a name of its own."""
+    method = f"rubbish{process.pid}."
+    process.stdin.write(f"{method}\n")
     process.stdin.flush()
-    return lambda: log(cluster, target).count("connection closed") > before
+    return lambda: method in log(cluster, target)
 
 
 def never(condition):
