@@ -36,6 +36,8 @@ def history(seed, level, folder):
     steps = subprocess.run([SIM, "--seed", str(seed), "--steps"], text=True, capture_output=True,
                            check=True).stdout
     steps = re.sub(r"profile level \d+", f"profile level {level}", steps)
+    # No cluster is founded secured below level 3: such a configuration is refused.
+    steps = steps.replace("profile keyed 2", "profile keyed 1")
     steps = re.sub(r"\n\d+ (install|call c\d+ cluster-level) .*", "", steps)
     (folder / "steps").write_text(steps)
     subprocess.run([SIM, "--file", folder / "steps", "--commands", folder / "log"], check=False,
