@@ -139,6 +139,8 @@ void rpc_gate_account(struct rpc_conn *c)
     seat->requests = c->in_flight;
     seat->request_bytes = c->request_bytes;
     seat->held_bytes = held_bytes;
+    if (lane->held_bytes > g->peak_bytes) /* A peak may fall between two sweeps. */
+        g->peak_bytes = lane->held_bytes;
     share_unpark(s);
 
     lane_max = share_is_of_clients(s) ? g->config.limits.clients_bytes_max
