@@ -55,8 +55,8 @@ def test_a_flood_costs_no_lease_no_call_and_no_memory(stage, kind, count, proof)
         if outcome.flood[proof] > 0 and outcome.flooded["calls_per_s"] > 0:
             break
     assert outcome.flood[proof] > 0, "the flood has reached the node"
-    # Sanitizers keep freed memory.
-    assert [harm for harm in outcome.harm() if SLOW == 1 or "MB" not in harm] == []
+    # Sanitizers keep freed memory. In a long flood, the other client's reads make the log grow.
+    assert [harm for harm in outcome.harm() if SLOW * factor == 1 or "MB" not in harm] == []
     assert log_of(stage, node).count("\n") - lines < 50
     assert stage.cluster.lost_leases() == []
 
