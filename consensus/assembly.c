@@ -16,7 +16,7 @@ static enum assembly_result begin(struct assembly *a, const struct wire_sender *
     struct raft_message m;
     struct raft_buffer *data = &m.install_snapshot.data;
 
-    assembly_forget(a, from); /* Its sender has given it up. */
+    assembly_forget(a, from); /* The sender has given up its earlier snapshot. */
     if (!wire_read_head(params, from, &m))
         return ASSEMBLY_MALFORMED;
     if (a->wants(&m.install_snapshot, a->data)) {

@@ -30,7 +30,7 @@ enum {
 };
 
 struct letter {
-    struct raft_message message; /* Its address is not valid. */
+    struct raft_message message; /* The message's address is not valid. */
     struct raft_io_send *req;    /* NULL: answered already. */
     uint64_t put_ms;
     struct letter *next;
@@ -41,7 +41,7 @@ struct outbox {
     struct receipts *receipts;
     struct letter *first, *last;
     unsigned count;
-    bool has_snapshot; /* It keeps no second one. */
+    bool has_snapshot; /* An outbox keeps at most one snapshot. */
 };
 
 void outbox_put(struct outbox *o, const struct raft_message *m, struct raft_io_send *req,

@@ -298,7 +298,7 @@ void outlets_judge(struct transport *t)
 {
     for (struct outlet *o = t->outlets; o != NULL; o = o->next) {
         judge(o);
-        o->dial_due_ms = 0; /* What made the last attempt fail may have changed. */
+        o->dial_due_ms = 0; /* The cause of the last failed dial may be gone. */
         go_on_in(o, 0);
     }
 }

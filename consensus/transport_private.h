@@ -40,7 +40,7 @@ void transport_close_timer(struct transport *t, uv_timer_t *timer);
 
 struct channel;
 
-/* What becomes of a channel. Each is called from the loop. */
+/* A channel's callbacks. Each is called from the loop. */
 struct channel_events {
     void (*ready)(struct rpc_conn *conn, void *data); /* Wire 2. */
     /* The channel is gone. `stream` is the caller's, for wire 1; NULL: failed or broken. */

@@ -270,7 +270,7 @@ static void head_write(const struct raft_message *m, struct sink *s)
     struct raft_buffer conf;
     int rv = raft_configuration_encode(&m->install_snapshot.conf, &conf);
 
-    assert(rv == 0); /* It fails only without memory. */
+    assert(rv == 0); /* Encoding fails only without memory. */
     fields_write(m, s);
     sink_kv_bin(s, "conf", conf.base, conf.len);
     sink_kv_uint(s, "total", m->install_snapshot.data.len);

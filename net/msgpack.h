@@ -27,7 +27,7 @@ uint32_t msgpack_read(const void *data, size_t len, struct arena *a, const struc
 struct msgpack_scan {
     size_t position;                     /* Where the next item begins; beyond the end of
                                           * the data while a string is on its way. */
-    size_t values;                       /* Those that have begun, containers included. */
+    size_t values;                       /* Values begun so far, containers included. */
     unsigned depth;                      /* Open containers. */
     uint64_t pending[MSGPACK_DEPTH_MAX]; /* Items still to come in each. */
 };

@@ -32,7 +32,7 @@ enum {
     PROOF_SECRET_CHARS_MIN = 32, /* Of the founders' secret: whoever learns the id can guess. */
 };
 
-/* What follows from a secret. */
+/* The keys derived from a token or from the founders' secret. */
 struct proof_keys {
     uint8_t id[PROOF_ID_BYTES];
     uint8_t member_key[PROOF_KEY_BYTES];

@@ -140,6 +140,15 @@ static void tell_good(const char *path, const struct config *config)
                config->profile);
 }
 
+/* Finish --check for a file that has been loaded. Returns the exit status. */
+static int check_file(const char *path, struct config *config)
+{
+    if (!check_tls(path, config))
+        return EXIT_CONFIG;
+    tell_good(path, config);
+    return 0;
+}
+
 int main(int argc, char **argv)
 {
     static const struct option options[] = {{"config", required_argument, NULL, 'c'},
@@ -201,15 +210,7 @@ int main(int argc, char **argv)
         config_release(&config);
         return 0;
     }
-    if (check) {
-        bool good = check_tls(path, &config);
-
-        if (good)
-            tell_good(path, &config);
-        config_release(&config);
-        return good ? 0 : EXIT_CONFIG;
-    }
-    int status = serve(&config, foreground);
+    int status = check ? check_file(path, &config) : serve(&config, foreground);
     config_release(&config);
     return status;
 }
