@@ -121,9 +121,9 @@ static void answer(struct rpc_conn *c, const struct frame *f)
     rpc_done done = call->done;
     void *data = call->data;
     sim_free(call);
-    if (f->len > 0 && msgpack_read(f->bytes, f->len, &arena, &v) != 0)
+    if (f->code == 0 && f->len > 0 && msgpack_read(f->bytes, f->len, &arena, &v) != 0)
         abort();
-    done(f->code, f->code != 0 ? error_text(f->code) : "", v, data);
+    done(f->code, f->code != 0 ? (const char *)f->bytes : "", v, data);
     arena_release(&arena);
 }
 
@@ -417,8 +417,9 @@ void rpc_reply(struct rpc_request *r, const struct bytes *result)
 
 void rpc_reply_error(struct rpc_request *r, uint32_t code, const char *message)
 {
-    (void)message;
-    reply(r, code, NULL);
+    const char *text = message != NULL ? message : error_text(code);
+
+    reply(r, code, &(struct bytes){.data = (uint8_t *)text, .len = strlen(text) + 1});
 }
 
 unsigned rpc_conn_unanswered(const struct rpc_conn *c)
