@@ -127,10 +127,12 @@ static int by_name(const void *a, const void *b)
     return strcmp(*(const char *const *)a, *(const char *const *)b);
 }
 
-/* Get the types that any node has, or that the state describes: ascending, each once. */
-static struct name_list all_names(const struct cluster *c, struct arena *a)
+/* Get the types that any node has, or that the state describes: ascending, each once. Those of
+ * `without`, which may be NULL, are left out. */
+static struct name_list all_names(const struct cluster *c, const struct node *without,
+                                  struct arena *a)
 {
-    const struct type_set *sets[NODES_MAX];
+    const struct type_set *sets[NODES_MAX], *own = without != NULL ? without->types : NULL;
     unsigned set_count = cluster_type_sets(c, sets), count = 0, kept = 0;
     size_t most = TYPE_DESCRIPTIONS_MAX;
     const char **names;
@@ -139,12 +141,12 @@ static struct name_list all_names(const struct cluster *c, struct arena *a)
         most += sets[i]->count;
     names = arena_alloc(a, most * sizeof *names);
     for (unsigned i = 0; i < set_count; i++)
-        for (unsigned k = 0; k < sets[i]->count; k++)
-            if (i == 0 ||
-                bsearch(&sets[i]->names[k], names, sets[0]->count, sizeof *names, by_name) == NULL)
+        for (unsigned k = 0; sets[i] != own && k < sets[i]->count; k++)
+            if (without == NULL || !node_has_type(without, sets[i]->names[k]))
                 names[count++] = sets[i]->names[k];
     for (const char *t = NULL; (t = cluster_next_described_type(c, t)) != NULL;)
-        names[count++] = t;
+        if (without == NULL || !node_has_type(without, t))
+            names[count++] = t;
     qsort(names, count, sizeof *names, by_name);
     for (unsigned i = 0; i < count; i++)
         if (kept == 0 || strcmp(names[kept - 1], names[i]) != 0)
@@ -170,7 +172,7 @@ static void view_member(const struct view *v, const char *name, struct sink *s)
 void view_types(const struct view *v, struct sink *s)
 {
     struct arena a = {0};
-    struct name_list names = all_names(v->cluster, &a);
+    struct name_list names = all_names(v->cluster, NULL, &a);
     uint32_t members = 0;
 
     for (unsigned i = 0; i < names.count; i++)
@@ -187,21 +189,17 @@ void view_types(const struct view *v, struct sink *s)
 void view_node_types(const struct view *v, const struct node *n, struct sink *s)
 {
     struct arena a = {0};
-    struct name_list names = {0};
-    uint32_t missing = 0;
+    struct name_list missing = {0};
 
     sink_str(s, "types");
     if (n->types == NULL) {
         sink_nil(s);
     } else {
         sink_uint(s, n->types->count);
-        names = all_names(v->cluster, &a);
+        missing = all_names(v->cluster, n, &a);
     }
-    for (unsigned i = 0; i < names.count; i++)
-        missing += !node_has_type(n, names.items[i]);
-    sink_kv_array(s, "types_missing", missing);
-    for (unsigned i = 0; missing > 0 && i < names.count; i++)
-        if (!node_has_type(n, names.items[i]))
-            sink_str(s, names.items[i]);
+    sink_kv_array(s, "types_missing", missing.count);
+    for (unsigned i = 0; i < missing.count; i++)
+        sink_str(s, missing.items[i]);
     arena_release(&a);
 }
