@@ -8,7 +8,8 @@
  * Invariants:
  * - Time. Between two polls, the gate works for at most twice RPC_GATE_TURN_US, and the calls or
  *   handshakes that were under way when that time ended. Shares of one rank get equal time.
- *   Strangers together get a quarter of the loop's time, even if it is idle.
+ *   Strangers together get a quarter of the loop's time, even if it is idle. A share with a
+ *   crowd of calls gets a quarter while a client with few calls is busy.
  * - Room. At most `connections_max` connections are not peers'. Callers with rights never take all
  *   of that room, and a stranger gives way to a newer connection. So a peer or the local
  *   administrator always gets in.

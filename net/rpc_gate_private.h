@@ -39,7 +39,7 @@ struct rpc_share {
     struct rpc_request *orphans; /* Unanswered requests of connections that have ended. */
     struct rpc_conn *conns;      /* The oldest first. */
     struct rpc_conn *ready;
-    unsigned conn_count, kept_count, requests;
+    unsigned conn_count, ready_count, kept_count, requests;
     size_t request_bytes, held_bytes;
     bool has_parked;               /* A connection may wait for `request_bytes` to fall. */
     int64_t debt_ns;               /* Time used beyond the share's portions so far. */
@@ -52,7 +52,7 @@ struct rpc_gate {
     struct lane lanes[LANE_COUNT];
     uv_idle_t idle; /* Idle and check run only while a connection can be served. */
     uv_check_t check;
-    uv_timer_t pause; /* Runs while strangers wait for credit. */
+    uv_timer_t pause; /* Runs while strangers wait for credit, or a crowd rests. */
     uv_timer_t sweep; /* Runs while there are connections. */
     unsigned handles_open;
     bool closing;
@@ -62,6 +62,8 @@ struct rpc_gate {
     uint64_t credited_ns;  /* When strangers last got credit. */
     const struct rpc_share *last_client; /* Only compared: it may have been freed. */
     uint64_t contended_until_ns;
+    const struct rpc_share *modest; /* The last modest share that was served. Only compared. */
+    uint64_t modest_until_ns;
 
     size_t peak_bytes; /* The most that connections have held since relieved() was last called. */
     char peer_hosts[PEER_HOSTS_MAX][HOST_BYTES_MAX]; /* A ring. */

@@ -3,7 +3,11 @@
  * measure that work, and stop.
  *
  * The shares of a lane take turns by deficit round robin: each round allows a share SLICE_NS, and a
- * share that has used more sits out rounds. */
+ * share that has used more sits out rounds.
+ *
+ * Equal time is not enough for a client that makes one call after another: its call needs several
+ * turns, and would wait for a crowd's work in each. So while such a modest share is active, crowds
+ * are served only in the first quarter of each period. Most of its calls then meet an idle loop. */
 #include <poll.h>
 #include <stdlib.h>
 
@@ -24,6 +28,10 @@ enum {
     DEBT_NS_MAX = 50000000,
     /* So often a stranger is served before newer ones of its share: enough for a handshake. */
     FIRST_SERVICES = 4,
+    MODEST_MAX = 8, /* Connections of a modest share, and its requests. */
+    CROWD_MIN = 64, /* Requests and waiting connections of a crowd, together. */
+    MODEST_ACTIVE_NS = 3000000,
+    PERIOD_NS = 16000000,
 };
 
 struct rpc_work {
@@ -51,6 +59,7 @@ void rpc_gate_queue(struct rpc_conn *c)
     if (seat->queued)
         return;
     seat->queued = true;
+    s->ready_count++;
     if (s->ready == NULL)
         DL_APPEND(s->lane->ready, s);
     /* Finish the handshakes that were begun. Otherwise all of a crowd would finish last. */
@@ -68,6 +77,7 @@ void gate_unqueue(struct rpc_conn *c)
     if (!c->seat.queued)
         return;
     c->seat.queued = false;
+    s->ready_count--;
     DL_DELETE2(s->ready, c, seat.ready_prev, seat.ready_next);
     if (s->ready == NULL)
         DL_DELETE(s->lane->ready, s);
@@ -182,29 +192,57 @@ static void conn_serve(struct rpc_conn *c)
 
 /* ------------------------------------------------------------------- lanes */
 
-static struct rpc_share *lane_next(struct lane *lane)
+static bool share_rests(const struct rpc_share *s, uint64_t now_ns)
+{
+    const struct rpc_gate *g = s->gate;
+
+    return now_ns < g->modest_until_ns && s != g->modest &&
+           s->requests + s->ready_count >= CROWD_MIN && now_ns % PERIOD_NS >= PERIOD_NS / 4;
+}
+
+static bool lane_is_ready(const struct lane *lane, uint64_t now_ns)
+{
+    for (const struct rpc_share *s = lane->ready; s != NULL; s = s->next)
+        if (!share_rests(s, now_ns))
+            return true;
+    return false;
+}
+
+/* `lane` must be ready at `now_ns`. */
+static struct rpc_share *lane_next(struct lane *lane, uint64_t now_ns)
 {
     struct rpc_share *s;
 
-    while ((s = lane->ready)->debt_ns > 0) {
-        s->debt_ns -= SLICE_NS;
+    while ((s = lane->ready)->debt_ns > 0 || share_rests(s, now_ns)) {
+        if (s->debt_ns > 0)
+            s->debt_ns -= SLICE_NS;
         DL_DELETE(lane->ready, s);
         DL_APPEND(lane->ready, s);
     }
     return s;
 }
 
-/* Serve one connection of `lane`. Returns the time after that. */
-static uint64_t lane_serve_one(struct rpc_gate *g, struct lane *lane, uint64_t now_ns)
+static void client_note(struct rpc_gate *g, const struct rpc_share *s, uint64_t now_ns)
 {
-    struct rpc_share *s = lane_next(lane);
-    struct rpc_conn *c = s->ready;
-    uint64_t end_ns;
-
-    if (share_is_of_clients(s) && s != g->last_client) {
+    if (s != g->last_client) {
         g->last_client = s;
         g->contended_until_ns = now_ns + CONTENDED_NS;
     }
+    if (s->conn_count <= MODEST_MAX && s->requests <= MODEST_MAX) {
+        g->modest = s;
+        g->modest_until_ns = now_ns + MODEST_ACTIVE_NS;
+    }
+}
+
+/* Serve one connection of `lane`. Returns the time after that. */
+static uint64_t lane_serve_one(struct rpc_gate *g, struct lane *lane, uint64_t now_ns)
+{
+    struct rpc_share *s = lane_next(lane, now_ns);
+    struct rpc_conn *c = s->ready;
+    uint64_t end_ns;
+
+    if (share_is_of_clients(s))
+        client_note(g, s, now_ns);
     gate_unqueue(c);
     g->serving = s;
     g->slice_end_ns = now_ns + SLICE_NS;
@@ -223,7 +261,7 @@ static uint64_t clients_serve(struct rpc_gate *g, uint64_t begin_ns)
     struct lane *lane = &g->lanes[LANE_CLIENTS];
     uint64_t now_ns = begin_ns;
 
-    while (lane->ready != NULL &&
+    while (lane_is_ready(lane, now_ns) &&
            now_ns - begin_ns < (now_ns < g->contended_until_ns ? SHORT_TURN_NS : TURN_NS))
         now_ns = lane_serve_one(g, lane, now_ns);
     return now_ns;
@@ -233,7 +271,7 @@ static uint64_t strangers_serve(struct rpc_gate *g, struct lane *lane, uint64_t 
 {
     uint64_t now_ns = begin_ns;
 
-    while (lane->ready != NULL && lane->credit_ns > 0 && now_ns - begin_ns < SLICE_NS)
+    while (lane_is_ready(lane, now_ns) && lane->credit_ns > 0 && now_ns - begin_ns < SLICE_NS)
         now_ns = lane_serve_one(g, lane, now_ns);
     lane->credit_ns -= (int64_t)(now_ns - begin_ns);
     if (lane->credit_ns < -CREDIT_NS_MAX)
@@ -256,6 +294,7 @@ static void on_pause_over(uv_timer_t *timer)
 static void gate_turn(struct rpc_gate *g)
 {
     struct lane *expected = &g->lanes[LANE_EXPECTED], *strangers = &g->lanes[LANE_STRANGERS];
+    const struct lane *clients = &g->lanes[LANE_CLIENTS];
     uint64_t now_ns = uv_hrtime();
 
     lane_credit(expected, now_ns - g->credited_ns);
@@ -263,14 +302,14 @@ static void gate_turn(struct rpc_gate *g)
     g->credited_ns = now_ns;
     now_ns = strangers_serve(g, expected, now_ns);
     now_ns = clients_serve(g, now_ns);
-    strangers_serve(g, strangers, now_ns);
-    if (g->closing || g->lanes[LANE_CLIENTS].ready != NULL ||
-        (expected->ready != NULL && expected->credit_ns > 0) ||
-        (strangers->ready != NULL && strangers->credit_ns > 0))
+    now_ns = strangers_serve(g, strangers, now_ns);
+    if (g->closing || lane_is_ready(clients, now_ns) ||
+        (lane_is_ready(expected, now_ns) && expected->credit_ns > 0) ||
+        (lane_is_ready(strangers, now_ns) && strangers->credit_ns > 0))
         return;
     uv_idle_stop(&g->idle);
     uv_check_stop(&g->check);
-    if (expected->ready != NULL || strangers->ready != NULL)
+    if (expected->ready != NULL || clients->ready != NULL || strangers->ready != NULL)
         uv_timer_start(&g->pause, on_pause_over, 1, 0);
 }
 

@@ -249,6 +249,29 @@ Test(rpc_gate, identities_get_equal_time_whatever_their_connections_and_calls)
     cr_assert_lt(heavy_calls, 150);
 }
 
+Test(rpc_gate, a_crowd_rests_while_a_modest_client_is_busy_but_does_not_starve)
+{
+    enum { CROWD = 70, CALLS = 1000 };
+    struct caller *crowd[CROWD], *modest;
+    unsigned disturbed = 0;
+
+    serve();
+    for (int i = 0; i < CROWD; i++)
+        crowd[i] = known(RPC_RANK_CLIENT, "crowd");
+    modest = known(RPC_RANK_CLIENT, "modest");
+    for (int i = 0; i < CROWD; i++)
+        ask(crowd[i], "work", 200, 200);
+    for (unsigned call = 1; call <= CALLS; call++) {
+        unsigned before = served;
+
+        ask(modest, "work", 100, 1);
+        RUN_UNTIL(&w, modest->served == call + 1);
+        disturbed += served > before + 1;
+    }
+    cr_assert_lt(disturbed, CALLS / 2);
+    cr_assert_gt(disturbed, 0);
+}
+
 Test(rpc_gate, strangers_get_a_quarter_of_an_idle_loop)
 {
     uint64_t begin_ns;
