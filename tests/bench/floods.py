@@ -11,6 +11,7 @@ from typing import Any
 CONNECTIONS = {"silent": 10000, "deaf": 1000, "garbage": 100, "reconnect": 1000}
 SLOWER_MOST = 2.0
 MEMORY_MORE_MB_MOST = 4.0
+LOG_ENTRIES_MOST = 2 * 8192  # consensus/retention.h
 RELIEF_S = 15  # The node closes the connections first, and gives their memory back then.
 
 
@@ -65,8 +66,8 @@ def resident_mb(pid: int) -> float:
 
 
 def start(stage: Stage, program: str, node: str, *args: object) -> "subprocess.Popen[str]":
-    nice = ["nice", "-n", "19"] if program == "flood" and stage.flood_gives_way else []
-    command = [*nice, stage.build / "tests/bench" / program, "--port", stage.cluster.port(node),
+    idle = ["chrt", "--idle", "0"] if program == "flood" and stage.flood_gives_way else []
+    command = [*idle, stage.build / "tests/bench" / program, "--port", stage.cluster.port(node),
                *args]
     return subprocess.Popen([str(word) for word in command], text=True, stdout=subprocess.PIPE)
 
@@ -88,6 +89,15 @@ def start_flood(stage: Stage, node: str, kind: str, count: int,
                 seconds: float) -> "subprocess.Popen[str]":
     return start(stage, "flood", node, "--key", stage.rude, "--kind", kind, "--connections", count,
                  "--seconds", seconds)
+
+
+def fill_logs(stage: Stage, node: str) -> None:
+    """Reads are entries of the log, which each node keeps in memory up to a limit. Reaches that
+    limit, so that the log's growth is not taken for what a flood has left behind."""
+    made = 0.0
+    while made < LOG_ENTRIES_MOST:
+        with start_polite(stage, node, 2) as polite:
+            made += 2 * report_of(polite)["calls_per_s"]
 
 
 def flood(stage: Stage, node: str, kind: str, count: int, seconds: float) -> Outcome:
