@@ -98,6 +98,7 @@ $(BUILD)/libclusapi.so: $(CLUSAPI) $(CLIENTNET) $(BASE)
 	$(Q)ln -sf libclusapi.so $(BUILD)/libclusapi.so.0
 $(BUILD)/clusapi/%.o: CPPFLAGS += -Iclusapi/include
 $(foreach name,$(DRIVER_NAMES),$(eval $(BUILD)/drivers/$(name): $(call driver_own,$(name))))
+$(BUILD)/drivers/ocf: $(call objects,resources/types/filesystem/machine.c)
 $(DRIVERS): $(DRIVER_KIT) $(BASE)
 	@mkdir -p $(@D)
 	@$(if $(V),,echo "  LINK  $@")

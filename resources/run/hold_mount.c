@@ -335,6 +335,16 @@ struct mount_users hold_mount_signal_users(const struct hold *hold, int signal)
     return users;
 }
 
+void hold_mount_flush(const struct hold *hold)
+{
+    int fd = hold->mount.device != 0 ? open(hold->path, O_RDONLY | O_DIRECTORY | O_CLOEXEC) : -1;
+
+    if (fd >= 0) {
+        syncfs(fd);
+        close(fd);
+    }
+}
+
 bool hold_mount_unmount(const struct hold *hold)
 {
     struct survey s;

@@ -112,6 +112,11 @@ uint64_t holds_lease_end_ms(int fd); /* 0: the lease has not ended. */
  * leaves the whole budget to such a stop. */
 void holds_note_timely_stop(int fd, bool runs);
 bool holds_has_timely_stop(int fd);
+/* Get the part of a budget that the guardian leaves to any other stop while a HOLD_UNDO stands. */
+static inline uint32_t holds_stop_share_ms(uint32_t budget_ms)
+{
+    return budget_ms - budget_ms / 4;
+}
 
 /* Append an order. Returns its offset, or 0 with errno. The first is at HOLDS_FIRST_ORDER. */
 enum { HOLDS_FIRST_ORDER = HOLDS_MAX * sizeof(struct hold) + 2 * sizeof(uint64_t) };

@@ -20,6 +20,19 @@ static void end_holds(const struct warden *w)
     }
 }
 
+/* End a mount that the clean-up has come to hold, once its share of the budget is over. The
+ * clean-up may be frozen, or wait for that very file system. */
+static void end_late_mount(const struct warden *w)
+{
+    int fd = w->plan->driver->holds_fd;
+    uint64_t end_ms = holds_lease_end_ms(fd);
+
+    if (end_ms != 0 && w->plan->budget_ms != 0 &&
+        clock_boot_ms() >= end_ms + holds_stop_share_ms(w->plan->budget_ms) &&
+        holds_find(fd, HOLD_MOUNT, NULL))
+        holds_end(fd, false);
+}
+
 /* Run the driver's clean-up once, for `limit_ms` at most. Neither the monitor nor the end of the
  * lease cuts it short: it only takes things away. The guardian reads no orders meanwhile, so it
  * looks for excess by itself. */
@@ -32,6 +45,7 @@ static void clean_up(struct warden *w, uint32_t limit_ms)
     while (!w->killing && warden_reap(w) && !warden_has_undone(w)) {
         warden_wait_for_child(CLEAN_UP_LOOK_MS);
         warden_note_lease_end(w);
+        end_late_mount(w);
         warden_look_at_log(w);
         warden_count_tasks(w);
     }

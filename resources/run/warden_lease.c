@@ -34,7 +34,7 @@ static uint32_t leeway_ms(const struct warden *w)
     /* Otherwise a stop that hangs would use up the budget, and the clean-up would come when the
      * group runs elsewhere. */
     if (driver != NULL && holds_find(driver->holds_fd, HOLD_UNDO, NULL))
-        return budget_ms - budget_ms / 4;
+        return holds_stop_share_ms(budget_ms);
     return budget_ms;
 }
 

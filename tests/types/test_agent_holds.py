@@ -1,6 +1,8 @@
-"""After the end of the lease, Holdfast itself ends what VirtualDomain and IPaddr2 fail to stop."""
+"""After the end of the lease, Holdfast itself ends what VirtualDomain, IPaddr2 and Filesystem fail
+to stop."""
 import os
 import sys
+import time
 
 import pytest
 from hosts import TOP, cluster, wait_for
@@ -8,6 +10,7 @@ from ocf_site import Resource
 
 sys.path.insert(0, str(TOP / "tests/guests"))
 
+from disks import shared_disk, why_no_disks  # noqa: E402
 from guests import Guest, give_libvirt, signal_libvirt, why_no_guests  # noqa: E402
 
 BUDGET_S, LEASE_S = 8, 3
@@ -98,3 +101,93 @@ def test_an_address_is_gone_before_its_group_leaves_although_the_agent_hangs():
         wait_for(lambda: has_left(resource, n2), "the group has left", 60)
         assert "10.99.0.70/" not in n1.sh("ip address")
         assert f"{n1.address}/" in n1.sh("ip address")
+
+
+# ------------------------------------------------------------------ Filesystem
+
+UMOUNT = '#!/bin/sh\ntest -e /tmp/fault && . /tmp/fault\nexec umount "$@"\n'
+# The agent is the driver's child, and leads the process group.
+FREEZE = "kill -STOP $(ps -o ppid= -p $(ps -o pgid= -p $$)); exit 1"
+FAULTS = {"hangs": "sleep 1000", "fails": "exit 1", "lies": 'exec umount -l "$@"',
+          "freezes its driver": FREEZE}
+needs_disks = pytest.mark.skipif(bool(why_no_disks()), reason=why_no_disks())
+
+
+def mounted_on(node, *properties):
+    node.write("/tmp/umount", UMOUNT, 0o755)
+    return started_on(node, "Filesystem", "Environment=UMOUNT=/tmp/umount", "force_unmount=false",
+                      *properties)
+
+
+def frozen_user(node, folder):
+    node.sh(f"cd {folder}; setsid sleep 4242 </dev/null >held 2>&1 &")
+    wait_for(lambda: node.pids("^sleep 4242$"), "the user runs")
+    node.sh(f"kill -STOP {node.pids('^sleep 4242$')[0]}")
+
+
+def lose_lease(node, frozen="holdfastd"):
+    """Gives a time by which the budget is over."""
+    node.sh(f"kill -STOP $(pgrep -of '^[^ ]*{frozen}( |$)')")
+    return time.monotonic() + LEASE_S + BUDGET_S
+
+
+@needs_disks
+@pytest.mark.parametrize("fault, frozen", [
+    *((fault, "holdfastd") for fault in FAULTS),
+    ("hangs", "holdfast-monitor"), ("freezes its driver", "holdfast-monitor")])
+def test_a_disk_is_released_within_the_budget_although_the_stop(fault, frozen):
+    with cluster(1, lease_ms=LEASE_S * 1000) as (n1,), shared_disk([n1.machine], "sdx", 32) as disk:
+        n1.sh("e2label /dev/sdx data; ln -s /srv /link")
+        mounted_on(n1, "device=-L data", "directory=/link/new/", "fstype=ext4")
+        n1.sh("mkdir /copy; mount --bind /srv/new /copy; echo kept >/copy/file")
+        frozen_user(n1, "/srv/new")
+        n1.write("/tmp/fault", FAULTS[fault].replace("exec", 'test "$1" = /copy || exec'))
+        due = lose_lease(n1, frozen)
+        wait_for(lambda: not disk.is_claimed_by(n1.machine), "the disk is free",
+                 due - time.monotonic())
+        assert n1.sh("mount /dev/sdx /copy; cat /copy/file") == "kept"
+
+
+@needs_disks
+def test_a_disk_is_released_before_its_group_leaves_and_never_while_the_lease_lasts():
+    with cluster(3, lease_ms=LEASE_S * 1000) as (n1, n2, _), \
+            shared_disk([n1.machine], "sdx", 32) as disk:
+        resource = mounted_on(n1, "device=/dev/sdx", "directory=/srv/x", "fstype=ext4")
+        frozen_user(n1, "/srv/x")
+        n1.holdfast("resource", "offline", resource.name)
+        wait_for(lambda: "has to undo" in str(n1.ask("resource", "show", resource.name)),
+                 "the stop has failed and is repeated", 60)
+        n1.sh("touch /srv/x/still")
+        n1.cut()
+        wait_for(lambda: has_left(resource, n2) or not disk.is_claimed_by(n1.machine),
+                 "one is over", 60)
+        assert not disk.is_claimed_by(n1.machine)
+
+
+@needs_disks
+@pytest.mark.parametrize("before, properties", [
+    ("mkdir /own/part", ["device=/own/part", "fstype=none", "options=bind"]),
+    ("true", ["device=/dev/sdx", "fstype=ext4"]),
+    ("umount /own; mount /dev/sdx /srv/x; mount --bind /srv/x /own; "
+     "echo /dev/sdx /own ext4 defaults >>/etc/fstab", ["device=/dev/sdx", "fstype=ext4"]),
+], ids=["bind", "mounted earlier", "in fstab"])
+def test_a_disk_of_the_machine_loses_only_the_agents_mount(before, properties):
+    with cluster(1, lease_ms=LEASE_S * 1000) as (n1,), shared_disk([n1.machine], "sdx", 32):
+        n1.sh(f"mkdir -p /own /srv/x; mount /dev/sdx /own; {before}")
+        mounted_on(n1, "directory=/srv/x", *properties)
+        frozen_user(n1, "/srv/x")
+        n1.write("/tmp/fault", FAULTS["hangs"])
+        due = lose_lease(n1)
+        wait_for(lambda: not n1.succeeds("findmnt /srv/x"), "it is gone", due - time.monotonic())
+        n1.sh("findmnt /own && touch /own/still")
+
+
+@needs_disks
+def test_a_folder_that_the_machine_needs_is_left_to_the_agent():
+    with cluster(1, lease_ms=LEASE_S * 1000) as (n1,), shared_disk([n1.machine], "sdx", 32):
+        n1.sh("mkdir -p /boot")
+        mounted_on(n1, "device=/dev/sdx", "directory=/boot", "fstype=ext4")
+        n1.write("/tmp/fault", "echo >>/tmp/tries; sleep 1000")
+        lose_lease(n1)
+        wait_for(lambda: n1.succeeds("test $(wc -l </tmp/tries) -gt 1"), "a second stop runs", 30)
+        n1.sh("findmnt /boot && touch /boot/still")

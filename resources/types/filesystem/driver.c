@@ -24,6 +24,7 @@
 #include "resources/types/filesystem/checks.h"
 #include "resources/types/filesystem/directory.h"
 #include "resources/types/filesystem/kinds.h"
+#include "resources/types/filesystem/machine.h"
 #include "resources/types/filesystem/mounting.h"
 #include "resources/types/filesystem/release.h"
 
@@ -111,7 +112,7 @@ static enum driver_outcome check_others(struct driver *d, const struct mount_tab
 {
     const struct mount_entry *found = mount_table_at(mounts, point);
 
-    if (source_is_in_fstab(d, s))
+    if (machine_mounts(s->device, driver_text(d, "Device"), &d->call))
         return driver_say(DRIVER_NOT_HERE, ERROR_CLUSTER_RESOURCE_CONFIGURATION_ERROR,
                           "%s is in /etc/fstab, so a boot would mount it beside the cluster's "
                           "mount: correct Device, or take it out there on every node",

@@ -1,9 +1,7 @@
 #include "resources/types/filesystem/release.h"
 
-#include <fcntl.h>
 #include <poll.h>
 #include <signal.h>
-#include <unistd.h>
 
 #include "base/clock.h"
 #include "base/error.h"
@@ -11,18 +9,6 @@
 #include "resources/types/filesystem/mounting.h"
 
 enum { RELEASE_WAIT_MS = 10000 }; /* For killed users to end, and for the kernel to let go. */
-
-/* Write what is in memory while the file system is still mounted, where the guardian can shut it
- * down if the lease ends. The unmount would write it out of the guardian's reach. */
-static void flush(const struct hold *hold)
-{
-    int fd = hold->mount.device != 0 ? open(hold->path, O_RDONLY | O_DIRECTORY | O_CLOEXEC) : -1;
-
-    if (fd >= 0) {
-        syncfs(fd);
-        close(fd);
-    }
-}
 
 void pause_longer(int *pause_ms)
 {
@@ -64,11 +50,11 @@ enum driver_outcome release_mount(struct driver *d, const struct hold *hold, uin
     driver_progress(UNLIMITED_MS, "the unmount of %s", hold->path);
     if (users.count > 0)
         users = hold_mount_signal_users(hold, SIGKILL);
-    flush(hold);
+    hold_mount_flush(hold);
     end_ms = clock_boot_ms() + RELEASE_WAIT_MS;
     for (pause_ms = PAUSE_MS; users.count > 0 || !hold_mount_unmount(hold);) {
         if (clock_boot_ms() >= end_ms) {
-            flush(hold); /* The guardian shuts it down next. */
+            hold_mount_flush(hold); /* The guardian shuts it down next. */
             return say_busy(d, hold, &users);
         }
         pause_longer(&pause_ms);

@@ -6,7 +6,6 @@
 #include <limits.h>
 #include <linux/loop.h>
 #include <linux/major.h>
-#include <mntent.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/ioctl.h>
@@ -17,16 +16,9 @@
 
 #include "base/error.h"
 #include "resources/types/filesystem/kinds.h"
+#include "resources/types/filesystem/machine.h"
 
 enum { ATTACH_TRIES = 20 };
-
-static bool is_same_file(const char *one, const char *other)
-{
-    struct stat a, b;
-
-    return stat(one, &a) == 0 && stat(other, &b) == 0 && a.st_dev == b.st_dev &&
-           a.st_ino == b.st_ino;
-}
 
 /* -------------------------------------------------------------------- images */
 
@@ -49,7 +41,7 @@ static const char *find_loop(const char *image, const struct mount_table *mounts
         if (fgets(backing, sizeof backing, file) != NULL)
             backing[strcspn(backing, "\n")] = '\0';
         fclose(file);
-        if (is_same_file(backing, image))
+        if (machine_is_same_file(backing, image))
             return node;
     }
     return NULL;
@@ -111,20 +103,6 @@ static enum driver_outcome use_image(struct driver *d, const struct mount_table 
 
 /* ------------------------------------------------------------------- sources */
 
-/* Get the canonical path of a path or tag; NULL if there is no such thing. */
-static const char *resolve(const char *device, struct arena *a)
-{
-    char *tagged = device_is_tag(device) ? blkid_evaluate_tag(device, NULL, NULL) : NULL;
-    char *path = device_is_tag(device) && tagged == NULL
-                     ? NULL
-                     : realpath(tagged != NULL ? tagged : device, NULL);
-    const char *kept = path != NULL ? arena_printf(a, "%s", path) : NULL;
-
-    free(path);
-    free(tagged);
-    return kept;
-}
-
 enum driver_outcome source_find(struct driver *d, const struct mount_table *mounts,
                                 struct source *ret)
 {
@@ -145,7 +123,7 @@ enum driver_outcome source_find(struct driver *d, const struct mount_table *moun
                           "Device %s is no absolute path, LABEL=..., UUID=... or HOST:/PATH: "
                           "correct it, or give the Type that knows this name",
                           device);
-    if ((ret->name = resolve(device, &d->call)) == NULL || stat(ret->name, &s) != 0)
+    if ((ret->name = machine_resolve(device, &d->call)) == NULL || stat(ret->name, &s) != 0)
         return driver_say(DRIVER_NOT_HERE, ERROR_FILE_NOT_FOUND,
                           "this node has no %s: connect the disk to it, or correct Device", device);
     if (ret->is_bind)
@@ -165,7 +143,8 @@ enum driver_outcome source_find(struct driver *d, const struct mount_table *moun
 const char *source_node(struct driver *d, const struct mount_table *mounts)
 {
     const char *device = driver_text(d, "Device");
-    const char *path = device[0] == '/' || device_is_tag(device) ? resolve(device, &d->call) : NULL;
+    const char *path =
+        device[0] == '/' || device_is_tag(device) ? machine_resolve(device, &d->call) : NULL;
     struct stat s;
 
     if (path == NULL || stat(path, &s) != 0)
@@ -173,32 +152,6 @@ const char *source_node(struct driver *d, const struct mount_table *mounts)
     if (S_ISREG(s.st_mode))
         return find_loop(path, mounts, &d->call);
     return S_ISBLK(s.st_mode) ? path : NULL;
-}
-
-bool source_is_in_fstab(struct driver *d, const struct source *s)
-{
-    FILE *fstab = s->device != 0 ? setmntent("/etc/fstab", "re") : NULL;
-    const struct mntent *entry;
-    bool found = false;
-    struct stat other;
-
-    if (fstab == NULL)
-        return false;
-    while (!found && (entry = getmntent(fstab)) != NULL) {
-        const char *name = entry->mnt_fsname, *path;
-
-        /* Looking up the source of a bind mount could wait for a file server. */
-        if ((name[0] != '/' && !device_is_tag(name)) || options_bind(entry->mnt_opts) ||
-            (list_has(entry->mnt_opts, "noauto") &&
-             !list_has(entry->mnt_opts, "x-systemd.automount")))
-            continue;
-        path = resolve(name, &d->call);
-        found = path != NULL && stat(path, &other) == 0 &&
-                (S_ISBLK(other.st_mode) ? other.st_rdev == s->device
-                                        : is_same_file(path, driver_text(d, "Device")));
-    }
-    endmntent(fstab);
-    return found;
 }
 
 static size_t len_without_slashes(const char *name)
@@ -215,7 +168,7 @@ bool source_is_mounted_as(const struct source *s, const struct mount_entry *m)
     size_t len = len_without_slashes(s->name);
 
     if (s->is_bind)
-        return strcmp(s->name, m->point) != 0 && is_same_file(s->name, m->point);
+        return strcmp(s->name, m->point) != 0 && machine_is_same_file(s->name, m->point);
     if (s->device != 0)
         return mount_is_of(m, s->device);
     return len == len_without_slashes(m->source) && strncmp(s->name, m->source, len) == 0;

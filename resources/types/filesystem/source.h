@@ -21,8 +21,6 @@ enum driver_outcome source_find(struct driver *d, const struct mount_table *moun
                                 struct source *ret);
 /* Get the block device that Device stands for now, attaching nothing; NULL if there is none. */
 const char *source_node(struct driver *d, const struct mount_table *mounts);
-/* Return whether the machine mounts the source's block device or image by itself. */
-bool source_is_in_fstab(struct driver *d, const struct source *s);
 /* Return whether `m` is a mount of the source. */
 bool source_is_mounted_as(const struct source *s, const struct mount_entry *m);
 /* Drop what the kernel has cached of the block device, since other nodes have written to it, and

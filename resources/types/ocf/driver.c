@@ -1,6 +1,6 @@
 /* The driver of OCF agents: turns the monitor's calls into actions of the agent.
  *
- * Only the agent can undo what it has done to the machine; last_resort.h has two exceptions.
+ * Only the agent can undo what it has done to the machine; last_resort.h has three exceptions.
  * Invariant: a HOLD_UNDO stands from before the first start or promote, or from the taking over,
  * until the agent has said that nothing is left (is_gone()), at a time when no process of an
  * earlier start can still be at work.
@@ -60,6 +60,8 @@ static enum driver_outcome load(struct driver *d, bool for_start)
     resource.type = metadata_describe(&resource.metadata, &resource.agent, &d->arena);
     resource.role = (enum role)driver_number(d, "Role");
     resource.d = d;
+    if (last_resort_is_slow(&resource))
+        d->budget_ms = holds_stop_share_ms(d->budget_ms);
     return DRIVER_DONE;
 }
 
@@ -120,15 +122,17 @@ static uint32_t stop_ms(void)
  * up, the group may run elsewhere: end first what can be ended without the agent. */
 static struct ending run_in_budget(enum action action, uint32_t limit_ms)
 {
-    struct request r = {.action = action, .limit_ms = driver_stop_ms(resource.d, limit_ms)};
+    struct request r = {.action = action};
 
+    if (!driver_is_overdue(resource.d))
+        last_resort_hold(&resource);
+    r.limit_ms = driver_stop_ms(resource.d, limit_ms);
     if (driver_is_overdue(resource.d)) {
         r.limit_ms = limit_ms;
         r.told_ms = limit_ms < DRIVER_HURRY_MS ? limit_ms : DRIVER_HURRY_MS;
         last_resort_end(&resource);
     } else {
         r.within_budget = true;
-        last_resort_hold(&resource);
     }
     return action_run(&resource, r);
 }
@@ -157,7 +161,7 @@ static struct stop stop(bool promoted)
     uint32_t limit_ms = stop_ms();
     struct stop s;
 
-    holds_note_timely_stop(resource.d->holds, true);
+    holds_note_timely_stop(resource.d->holds, !last_resort_is_slow(&resource));
     if (promoted) {
         uint32_t half_ms = driver_stop_ms(resource.d, limit_ms) / 2;
         uint64_t begin_ms = clock_boot_ms(), taken_ms;

@@ -6,6 +6,8 @@
 
 #include "resources/driver/qemu.h"
 #include "resources/run/hold_address.h"
+#include "resources/run/hold_mount.h"
+#include "resources/types/ocf/agent_mount.h"
 #include "resources/types/ocf/files.h"
 
 static bool is_agent(const struct instance *in, const char *name)
@@ -27,11 +29,11 @@ static bool is_local_qemu(const char *uri)
            begins_with(uri, "qemu+unix:///system");
 }
 
-void last_resort_prepare(const struct instance *in, struct hold *undo)
+static void prepare_guest(const struct instance *in, struct hold *undo)
 {
     const char *xml, *name;
 
-    if (!is_agent(in, "VirtualDomain") || !is_local_qemu(action_parameter(in, "hypervisor")))
+    if (!is_local_qemu(action_parameter(in, "hypervisor")))
         return;
     /* The agent, too, takes the name from the text without parsing it. */
     xml = file_read(action_parameter(in, "config"), &in->d->call);
@@ -99,12 +101,27 @@ static bool find_address(const struct instance *in, struct hold *ret)
 
 /* --------------------------------------------------------------------- ending */
 
+bool last_resort_is_slow(const struct instance *in)
+{
+    return is_agent(in, "Filesystem");
+}
+
+void last_resort_prepare(const struct instance *in, struct hold *undo)
+{
+    if (is_agent(in, "VirtualDomain"))
+        prepare_guest(in, undo);
+    else if (is_agent(in, "Filesystem"))
+        agent_mount_prepare(in, undo);
+}
+
 static bool find(const struct instance *in, struct hold *ret)
 {
     struct hold undo;
 
     if (holds_lease_end_ms(in->d->holds) == 0 || !holds_find(in->d->holds, HOLD_UNDO, &undo))
         return false;
+    if (is_agent(in, "Filesystem"))
+        return agent_mount_find(in, &undo, ret);
     return is_agent(in, "IPaddr2") ? find_address(in, ret) : find_guest(in, undo.path, ret);
 }
 
@@ -112,15 +129,19 @@ void last_resort_hold(const struct instance *in)
 {
     struct hold hold;
 
-    if (find(in, &hold))
-        holds_take(in->d->holds, &hold);
+    if (!find(in, &hold) || !holds_take(in->d->holds, &hold) || hold.kind != HOLD_MOUNT)
+        return;
+    driver_progress(in->d->budget_ms, "%s to write what it has in memory", hold.path);
+    hold_mount_flush(&hold);
 }
 
 void last_resort_end(const struct instance *in)
 {
     struct hold hold;
+    bool found = find(in, &hold) && holds_take(in->d->holds, &hold);
 
-    if (!find(in, &hold) || !holds_take(in->d->holds, &hold))
+    agent_mount_end(in); /* Also if nothing is found: a detached mount goes on writing. */
+    if (!found || hold.kind == HOLD_MOUNT)
         return;
     holds_end_quickly(in->d->holds);
     driver_log("the lease has ended, and the agent has not stopped it: %s",
@@ -131,6 +152,6 @@ bool last_resort_sees_guest(const struct instance *in)
 {
     struct hold undo, guest;
 
-    return !holds_find(in->d->holds, HOLD_PROCESS, NULL) &&
+    return is_agent(in, "VirtualDomain") && !holds_find(in->d->holds, HOLD_PROCESS, NULL) &&
            holds_find(in->d->holds, HOLD_UNDO, &undo) && find_guest(in, undo.path, &guest);
 }

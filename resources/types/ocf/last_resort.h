@@ -1,5 +1,6 @@
-/* Ends what a well-known agent has made without that agent: the QEMU of VirtualDomain, and the
- * address of IPaddr2. These get the holds that the native types have (resources/run/holds.h).
+/* Ends what a well-known agent has made without that agent: the QEMU of VirtualDomain, the
+ * address of IPaddr2, and the mount of Filesystem. These get the holds that the native types have
+ * (resources/run/holds.h).
  *
  * A guardian ends all holds after any failure. So these holds are taken only once the lease has
  * ended: until then the group waits on the node, and the agent may go on trying to stop in order.
@@ -9,13 +10,18 @@
 
 #include "resources/types/ocf/actions.h"
 
+/* Return whether the ending takes time, as that of a mount does: its users have to die, and the
+ * kernel has to let go. The agent then gets only holds_stop_share_ms() of the budget, and its stop
+ * is not noted as timely. So the guardian, too, ends the hold with a quarter of the budget left. */
+bool last_resort_is_slow(const struct instance *in);
 /* Note in `undo`, the HOLD_UNDO that is about to be taken, what cannot be found out later: the end
  * of the lease may unmount the file that has the guest's name. */
 void last_resort_prepare(const struct instance *in, struct hold *undo);
 /* Hold what the agent has in the machine now, so that the guardian ends it. Does nothing unless the
- * lease has ended and a HOLD_UNDO stands. */
+ * lease has ended and a HOLD_UNDO stands. Blocks while a file system writes what it has in memory.
+ */
 void last_resort_hold(const struct instance *in);
-/* Like last_resort_hold(), and end it at once. */
+/* Hold it likewise, and end it at once, writing nothing. Blocks while a mount ends. */
 void last_resort_end(const struct instance *in);
 /* Return whether the guest's QEMU runs and is not being ended. VirtualDomain calls a guest stopped
  * whose `config` it cannot read. */

@@ -1,0 +1,77 @@
+#include "resources/types/filesystem/machine.h"
+
+#include <blkid/blkid.h>
+#include <limits.h>
+#include <mntent.h>
+#include <stdlib.h>
+#include <sys/stat.h>
+
+#include "resources/run/hold_mount_table.h"
+#include "resources/types/filesystem/kinds.h"
+
+bool machine_needs(const struct driver *d, const char *path)
+{
+    static const char *const kernels[] = {"/dev", "/proc", "/sys"};
+    const char *const needed[] = {
+        "/bin",          "/boot",          "/etc",         "/lib",          "/lib64",
+        "/sbin",         "/tmp",           "/usr/bin",     "/usr/lib",      "/usr/sbin",
+        "/var/lib",      "/var/log",       "/run/systemd", "/run/holdfast", "/run/holdfast-holds",
+        "/etc/holdfast", "/proc/self/exe", d->dir,
+    };
+    char real[PATH_MAX];
+
+    for (size_t i = 0; i < sizeof kernels / sizeof kernels[0]; i++)
+        if (path_is_within(path, kernels[i]))
+            return true;
+    for (size_t i = 0; i < sizeof needed / sizeof needed[0]; i++)
+        if (realpath(needed[i], real) != NULL && path_is_within(real, path))
+            return true;
+    return realpath(d->dir, real) != NULL && path_is_within(path, real);
+}
+
+bool machine_is_same_file(const char *one, const char *other)
+{
+    struct stat a, b;
+
+    return stat(one, &a) == 0 && stat(other, &b) == 0 && a.st_dev == b.st_dev &&
+           a.st_ino == b.st_ino;
+}
+
+const char *machine_resolve(const char *device, struct arena *a)
+{
+    char *tagged = device_is_tag(device) ? blkid_evaluate_tag(device, NULL, NULL) : NULL;
+    char *path = device_is_tag(device) && tagged == NULL
+                     ? NULL
+                     : realpath(tagged != NULL ? tagged : device, NULL);
+    const char *kept = path != NULL ? arena_printf(a, "%s", path) : NULL;
+
+    free(path);
+    free(tagged);
+    return kept;
+}
+
+bool machine_mounts(dev_t device, const char *image, struct arena *a)
+{
+    FILE *fstab = device != 0 ? setmntent("/etc/fstab", "re") : NULL;
+    const struct mntent *entry;
+    bool found = false;
+    struct stat other;
+
+    if (fstab == NULL)
+        return false;
+    while (!found && (entry = getmntent(fstab)) != NULL) {
+        const char *name = entry->mnt_fsname, *path;
+
+        /* Looking up the source of a bind mount could wait for a file server. */
+        if ((name[0] != '/' && !device_is_tag(name)) || options_bind(entry->mnt_opts) ||
+            (list_has(entry->mnt_opts, "noauto") &&
+             !list_has(entry->mnt_opts, "x-systemd.automount")))
+            continue;
+        path = machine_resolve(name, a);
+        found =
+            path != NULL && stat(path, &other) == 0 &&
+            (S_ISBLK(other.st_mode) ? other.st_rdev == device : machine_is_same_file(path, image));
+    }
+    endmntent(fstab);
+    return found;
+}

@@ -1,0 +1,19 @@
+/* Tells what the machine needs or mounts by itself, and so must never get a hold on a mount
+ * (resources/run/hold_mount.h). The driver of OCF agents is linked with this file, too. Blocks. */
+#ifndef HOLDFAST_RESOURCES_FILESYSTEM_MACHINE_H
+#define HOLDFAST_RESOURCES_FILESYSTEM_MACHINE_H
+
+#include "resources/driver/driver.h"
+
+/* Return whether the canonical `path` is, or contains, something that the machine or Holdfast
+ * needs. */
+bool machine_needs(const struct driver *d, const char *path);
+/* Return whether /etc/fstab has the machine mount the block device `device`, or the file `image`,
+ * by itself. */
+bool machine_mounts(dev_t device, const char *image, struct arena *a);
+/* Get the canonical path of a path, or of a tag such as UUID=...; NULL if there is no such thing.
+ */
+const char *machine_resolve(const char *device, struct arena *a);
+bool machine_is_same_file(const char *one, const char *other);
+
+#endif

@@ -1,0 +1,21 @@
+/* The hold (resources/run/hold_mount.h) on what the agent Filesystem has mounted; a part of
+ * last_resort.h.
+ *
+ * Invariant: no hold is taken on a folder that the machine or Holdfast needs. A hold names a block
+ * device only if that is the resource's `device`, is not in /etc/fstab, was mounted at `directory`
+ * before it was mounted anywhere else, and is mounted at no such folder. So ending it never shuts
+ * down a file system that was somebody else's. Any other mount gets a hold on its path alone. */
+#ifndef HOLDFAST_RESOURCES_OCF_AGENT_MOUNT_H
+#define HOLDFAST_RESOURCES_OCF_AGENT_MOUNT_H
+
+#include "resources/types/ocf/actions.h"
+
+/* Note the mount point and the device in `undo`. Looking them up at the end of the lease could wait
+ * for a disk or a server that is cut off, too. */
+void agent_mount_prepare(const struct instance *in, struct hold *undo);
+/* Fill in a hold on the mount; false if nothing is mounted, or if it must not be held. */
+bool agent_mount_find(const struct instance *in, const struct hold *undo, struct hold *ret);
+/* End the mount that is held, if there is one. Gives up after a while: the guardian goes on. */
+void agent_mount_end(const struct instance *in);
+
+#endif
