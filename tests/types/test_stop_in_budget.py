@@ -116,3 +116,16 @@ def test_what_a_node_has_not_ended_is_told_truly():
         puppet.file("stop").unlink()
         assert wait_for(lambda: copy_of(n1)["ended_by_ms"],
                         "n1 has ended it", 30) > mended_ms
+
+
+@long
+def test_a_probe_that_hangs_after_a_failed_stop_does_not_delay_the_kill():
+    with cluster(1, lease_ms=LEASE_S * 1000) as (node,):
+        node.write(PUPPET_PATH, PUPPET, 0o755)
+        puppet = Puppet(node, "StopTimeout=10s")
+        puppet.online()
+        puppet.before("stop", "cp -n /proc/uptime $me.begun; exit 1")
+        puppet.before("probe", "sleep 1000")
+        node.sh("systemctl kill --kill-whom=main --signal=STOP holdfastd")
+        wait_for(lambda: not puppet.daemons(), "its daemon is killed", 30)
+        assert seconds(node.sh("cat /proc/uptime")) < seconds(puppet.file("begun").read_text()) + 9

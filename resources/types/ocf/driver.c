@@ -124,6 +124,7 @@ static struct ending run_in_budget(enum action action, uint32_t limit_ms)
 {
     struct request r = {.action = action};
 
+    holds_note_timely_stop(resource.d->holds, !last_resort_is_slow(&resource));
     if (!driver_is_overdue(resource.d))
         last_resort_hold(&resource);
     r.limit_ms = driver_stop_ms(resource.d, limit_ms);
@@ -138,14 +139,17 @@ static struct ending run_in_budget(enum action action, uint32_t limit_ms)
 }
 
 /* Probe after a stop. A probe that hangs must not use up the budget of a lease that ends
- * meanwhile. */
-static struct ending probe_after_stop(void)
+ * meanwhile. Nor must it delay the guardian's kill after a stop that has failed: the rest of the
+ * budget is for that kill and a second stop. */
+static struct ending probe_after_stop(struct ending stop)
 {
     struct request r = {.action = ACTION_MONITOR,
                         .limit_ms = setting("MonitorTimeout"),
                         .within_budget = holds_lease_end_ms(resource.d->holds) == 0};
 
     last_resort_end(&resource);
+    if (stop.status != OCF_SUCCESS)
+        holds_note_timely_stop(resource.d->holds, false);
     return action_run(&resource, r);
 }
 
@@ -161,7 +165,6 @@ static struct stop stop(bool promoted)
     uint32_t limit_ms = stop_ms();
     struct stop s;
 
-    holds_note_timely_stop(resource.d->holds, !last_resort_is_slow(&resource));
     if (promoted) {
         uint32_t half_ms = driver_stop_ms(resource.d, limit_ms) / 2;
         uint64_t begin_ms = clock_boot_ms(), taken_ms;
@@ -174,7 +177,7 @@ static struct stop stop(bool promoted)
         do
             s.stop = run_in_budget(ACTION_STOP, limit_ms);
         while (s.stop.overtaken);
-        s.probe = probe_after_stop();
+        s.probe = probe_after_stop(s.stop);
     } while (s.probe.overtaken);
     s.guest_runs = last_resort_sees_guest(&resource);
     if (s.guest_runs && s.stop.status == OCF_SUCCESS)
