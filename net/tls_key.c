@@ -6,9 +6,11 @@
 #include "base/memory.h"
 #include "net/tls_private.h"
 
-/* Finite-field groups are left out: a stranger could choose one that costs 100 ms a handshake. */
+/* Finite-field groups are left out: a stranger could choose one that costs 100 ms a handshake.
+ * AES-128 comes first: it is as strong as the keys' curve, and faster than AES-256. */
 #define PRIORITY \
-    "NORMAL:-VERS-ALL:+VERS-TLS1.3:-GROUP-ALL:+GROUP-X25519:+GROUP-SECP256R1:+GROUP-SECP384R1"
+    "NORMAL:-VERS-ALL:+VERS-TLS1.3:-GROUP-ALL:+GROUP-X25519:+GROUP-SECP256R1:+GROUP-SECP384R1" \
+    ":-CIPHER-ALL:+AES-128-GCM:+AES-256-GCM:+CHACHA20-POLY1305"
 
 /* Begins all that tls_sign() signs, so that no signature is valid in a handshake or certificate. */
 static const char signed_prefix[] = "holdfast signature 1";
