@@ -1,4 +1,4 @@
-/* What two nodes tell each other before raft may use a connection, and why one refuses the other.
+/* The handshake of two nodes before raft may use a connection, and the reasons for a refusal.
  *
  *   raft.connect {cluster, id, address, disk, to, epoch, founders, origin, mark, vouchers, wire}
  *                  ->  {id, disk, origin, mark, vouchers, wire}

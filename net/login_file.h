@@ -1,4 +1,4 @@
-/* What a login knows of its cluster, and the file `nodes` that holds it. For net/login*.c.
+/* A login's list of the cluster's nodes, and the file `nodes` that holds it. For net/login*.c.
  *
  * The file has one fact a line, a word and its value; docs/security.md shows one. Readers take no
  * lock, because the file is replaced whole. Writers lock the folder and read the file again.

@@ -5,7 +5,7 @@
 enum {
     SMALL_REQUEST_BYTES = 4 << 10,
     STRANGER_REQUESTS_MAX = 4,
-    /* What a connection and a TLS session cost, beside their buffers. */
+    /* The memory of a connection and of a TLS session, beside their buffers. */
     CONNECTION_BYTES = 1500,
     SESSION_BYTES = 32 << 10,
     RELIEF_BYTES = 2 << 20,
@@ -177,7 +177,7 @@ void gate_check_times(struct rpc_conn *c)
     const struct rpc_gate_limits *limits = &c->seat.gate->config.limits;
 
     if (conn_overdue(c) == NO_RIGHTS)
-        rpc_gate_judge(c); /* It may have got rights since its last message. */
+        rpc_gate_judge(c); /* The caller may have got rights since its last message. */
     if (c->seat.share == NULL)
         return;
     switch (conn_overdue(c)) {

@@ -26,7 +26,7 @@ enum {
      * limits forgive time in which this thread did not run. */
     CREDIT_NS_MAX = 10000000,
     DEBT_NS_MAX = 50000000,
-    /* So often a stranger is served before newer ones of its share: enough for a handshake. */
+    /* A stranger is served this often before newer ones of its share: enough for a handshake. */
     FIRST_SERVICES = 4,
     MODEST_MAX = 8, /* Connections of a modest share, and its requests. */
     CROWD_MIN = 64, /* Requests and waiting connections of a crowd, together. */

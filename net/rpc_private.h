@@ -79,7 +79,7 @@ struct rpc_seat {
     bool spoke;        /* A whole message has arrived. */
     bool kept;         /* See rpc_gate_keep(). */
     unsigned services; /* Counts the first few reads. */
-    /* What the share's sums hold for this connection. */
+    /* This connection's part of the share's sums. */
     unsigned requests;
     size_t request_bytes, held_bytes;
     /* For how long each limit of time has been running. */
@@ -150,7 +150,7 @@ uv_stream_t *rpc_stream_alloc(void);
 void rpc_end(struct rpc_conn *c, uint32_t code);
 /* The peer broke a rule: log it and end. */
 void rpc_fault(struct rpc_conn *c, const char *format, ...) __attribute__((format(printf, 2, 3)));
-/* The same for a peer that has passed a limit; `topic` is a literal that names the limit. */
+/* Like rpc_fault(), for a peer that has passed a limit; the literal `topic` names the limit. */
 void rpc_drop(struct rpc_conn *c, const char *topic, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
 /* Go on with draining or detaching: all output has been written. */
@@ -192,13 +192,13 @@ void rpc_gate_leave(struct rpc_conn *c);
 void rpc_gate_adopt(struct rpc_conn *c, struct rpc_request *r);
 void rpc_gate_release(struct rpc_request *r);
 void rpc_gate_finish_works(struct rpc_conn *c);
-/* These four also take a connection without a share. */
+/* Calls that also take a connection without a share. */
 void rpc_gate_judge(struct rpc_conn *c);
 bool rpc_gate_has_time(const struct rpc_conn *c);
 size_t rpc_frame_bytes_max(const struct rpc_conn *c);
 /* Bring the share's sums up to date. May end any connection of the gate. */
 void rpc_gate_account(struct rpc_conn *c);
-/* These three need a share. */
+/* Calls that need a share. */
 void rpc_gate_readable(struct rpc_conn *c);
 void rpc_gate_queue(struct rpc_conn *c);
 bool rpc_gate_stalls(const struct rpc_conn *c);

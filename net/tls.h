@@ -47,7 +47,7 @@ bool tls_verify(const void *data, size_t len, const void *signature, size_t sign
 
 enum { TLS_BINDING_BYTES = 32 };
 
-/* What the handshake has proved. Borrowed from the connection. */
+/* The facts that the handshake has proved. Borrowed from the connection. */
 struct tls_peer {
     struct key_id key; /* The peer's key; none if it showed no certificate. */
     struct key_id own; /* The key that this side showed. */

@@ -1,4 +1,4 @@
-/* What other nodes will think of a key's certificate from an authority. Any thread. */
+/* Judges a key's certificate from an authority as other nodes will. Any thread. */
 #ifndef HOLDFAST_NET_TLS_OWN_H
 #define HOLDFAST_NET_TLS_OWN_H
 

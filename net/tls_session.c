@@ -91,7 +91,7 @@ static struct tls_session *session_open(struct tls_key *k, enum tls_side side)
 
     s->key = tls_key_hold(k);
     s->side = side;
-    /* These calls fail only without memory, which ends the process everywhere (base/memory.h). */
+    /* GnuTLS fails here only without memory, which ends the process everywhere (base/memory.h). */
     if (gnutls_init(&s->gnutls, flags | GNUTLS_NONBLOCK | GNUTLS_NO_TICKETS) < 0 ||
         gnutls_priority_set(s->gnutls, k->priority) < 0 ||
         gnutls_credentials_set(s->gnutls, GNUTLS_CRD_CERTIFICATE, k->credentials) < 0)

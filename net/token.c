@@ -13,7 +13,7 @@
 
 static const char PREFIX[] = "hf1-";
 static const char DIGITS[] = "0123456789abcdefghjkmnpqrstvwxyz";
-static const char IGNORED[] = " \t\r\n'\"`\\"; /* What mail programs, terminals and shells add. */
+static const char IGNORED[] = " \t\r\n'\"`\\"; /* Added by mail programs, terminals and shells. */
 
 enum {
     PREFIX_LEN = sizeof PREFIX - 1,

@@ -36,7 +36,7 @@ struct asker {
 struct canvass {
     struct api *api;
     const struct canvass_plan *plan;
-    struct asker *askers; /* Those that have no answer yet. The last one frees the canvass. */
+    struct asker *askers; /* Askers without an answer yet. The last one frees the canvass. */
     struct canvass *next;
     uv_timer_t timer; /* Runs while connections are made. */
     uint64_t dial_until_ms;

@@ -12,7 +12,7 @@
 struct dismissal {
     uint32_t code;
     char *why;         /* Owned; NULL: it is not being ended. */
-    uint64_t until_ms; /* It waits for the answers to its calls until then; 0: it does not wait. */
+    uint64_t until_ms; /* The caller waits for its answers until then; 0: it does not wait. */
 };
 
 struct connection {
@@ -24,7 +24,7 @@ struct connection {
     bool admitted;        /* A call that needs read or full access has been served. */
     struct seen_hint sighting;
     struct dismissal dismissal;
-    enum rpc_rank rank;  /* What limits.c has asked the gate for. */
+    enum rpc_rank rank;  /* The rank that limits.c has asked the gate for. */
     bool is_crowded_out; /* The gate had no room for that rank. */
     struct connection *next, **at;
     struct connection *prev_follower, *next_follower;

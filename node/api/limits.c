@@ -108,7 +108,7 @@ static void on_dropped(struct rpc_conn *conn, const char *topic, const char *rea
     struct author_text who = {"a node"};
     char outcome[320];
 
-    if (c != NULL && c->caller.author.kind == AUTHOR_CLUSTER) /* It is not identified yet. */
+    if (c != NULL && c->caller.author.kind == AUTHOR_CLUSTER) /* Not identified yet. */
         who = (struct author_text){"anonymous"};
     else if (c != NULL)
         who = author_name(replica_cluster(a->config.replica), &c->caller.author);

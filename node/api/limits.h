@@ -1,4 +1,4 @@
-/* What a node allows its callers, so that none of them can make it lose its lease: the numbers of
+/* A node's limits for callers, so that none of them can make it lose its lease: the numbers of
  * docs/security.md, and which rank and share each connection has. net/rpc_gate.h enforces them.
  * Loop thread. */
 #ifndef HOLDFAST_NODE_API_LIMITS_H
@@ -21,7 +21,7 @@ void limits_close(struct api *a);
 /* Answer `r` with RPC_S_SERVER_TOO_BUSY, and return true, if its caller has rights but there is no
  * room for its connection. */
 bool limits_refuse_call(const struct request *r);
-/* The same if there is no room for one more follower of events. Otherwise count the caller as
+/* Refuse `r` if there is no room for one more follower of events. Otherwise count the caller as
  * one, until its connection ends. */
 bool limits_refuse_follower(const struct request *r);
 

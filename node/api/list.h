@@ -20,7 +20,7 @@ enum { PAGE_OBJECTS_MAX = 1000, PIECE_OBJECTS = 4000, PIECE_BYTES = 512 << 10 };
 
 /* The options that a client has given for a list. */
 struct list_wish {
-    const struct method *method;     /* Its right is checked again before each piece. */
+    const struct method *method;     /* The method's right is checked again before each piece. */
     bool resources;                  /* List resources; false: groups. */
     uint64_t only;                   /* List only the resources of this group; 0: of all. */
     enum view_detail detail;         /* How much to tell of each object. */

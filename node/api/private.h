@@ -45,7 +45,7 @@ struct api {
     struct lists lists;
     struct rpc_gate *gate;
     struct work_queue histories, outputs; /* Calls of past.c and of resource_logs.c. */
-    struct canvass *canvasses; /* Those under way, and those that wait for them (canvass.c). */
+    struct canvass *canvasses; /* Under way, or waiting for one that is (canvass.c). */
     struct journal *journal;
     struct seen seen;
     struct second_look second_look;
@@ -54,7 +54,7 @@ struct api {
     bool digesting;                   /* A digest is being made (digest.c). */
     struct digest_query *digest_next; /* For calls that came meanwhile; NULL: none. */
     unsigned rehearsals;              /* Rehearsals under way in other threads (whatif.c). */
-    unsigned type_searches;   /* Those that run, or have questions under way (type_search.c). */
+    unsigned type_searches;   /* Searches that run, or have questions under way (type_search.c). */
     uint64_t resets_until_ms; /* A watchdog test may reset this node until then (watchdog.c). */
     struct logged_refusal refusals[NODES_MAX];
     char joining[64]; /* Folder id of the last node that asked to join: retries are not logged. */

@@ -13,7 +13,7 @@ struct api;
 
 /* The caller. There is one for each connection. */
 struct caller {
-    /* Who calls, as the connection proves it. Its pointers are borrowed from the connection. */
+    /* The caller, as the connection proves it. Its pointers are borrowed from the connection. */
     struct author author;
     const char *address;        /* For the log; never NULL. Borrowed from the connection. */
     const struct tls_peer *tls; /* NULL: the connection is plain. */

@@ -17,7 +17,7 @@ struct query;
 struct request;
 struct view;
 
-/* Who may make a call. cluster_access() says who has read or full access (groupmgr/access.h). */
+/* The right that a call needs. cluster_access() says who has which (groupmgr/access.h). */
 enum right {
     RIGHT_NONE, /* Every caller that can connect. The handler decides what a stranger is told. */
     RIGHT_READ,
