@@ -203,7 +203,7 @@ static void measure_load(struct bench *b)
         settle(b, find_group(b, g));
     }
     tell(b, "bring them online, each resource reported for itself", seconds() - start, "s", 0);
-    tell(b, "memory of the state", megabytes() - before, "MB", 66);
+    tell(b, "memory of the state", megabytes() - before, "MB", 67);
 }
 
 static void measure_calls(struct bench *b)
