@@ -204,7 +204,6 @@ tests-build: build faults-build $(UNITS) $(addprefix $(BUILD)/tests/corpus-,$(CO
              $(BUILD)/tests/sim/sim $(BUILD)/tests/log-lives $(BUILD)/tests/bench/groupmgr chaos-build floods-build
 test:
 	@scripts/deps --tests
-	@$(MAKE) --no-print-directory -j$$(nproc) MODE=debug tests-build
 	@$(MAKE) --no-print-directory -j$$(nproc) MODE=release build manuals faults-build chaos-build floods-build
 	@scripts/test
 
