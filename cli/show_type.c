@@ -1,6 +1,7 @@
 /* `holdfast type list` and `holdfast type show`. */
 #include <string.h>
 
+#include "base/text.h"
 #include "cli/call.h"
 #include "cli/output.h"
 #include "cli/properties.h"
@@ -147,7 +148,8 @@ static void show_properties(const struct cli *cli, struct arena *a, const struct
     table_release(&t);
 }
 
-static void show_common(const struct cli *cli, struct arena *a, const struct value *names)
+static void show_common(const struct cli *cli, struct arena *a, const struct type *type,
+                        const struct value *names)
 {
     struct property_info info;
     struct table t;
@@ -160,6 +162,8 @@ static void show_common(const struct cli *cli, struct arena *a, const struct val
         const char *name = text_value(a, &names->items[i]);
 
         if (property_find("resource", NULL, name, &info)) {
+            if (name_equal(name, "TerminateBudget"))
+                info.preset = type->ending_ms;
             add_property(&t, a, &info);
             continue;
         }
@@ -235,6 +239,6 @@ int run_type_show(struct cli *cli)
         show_facts(cli, a, type, answer);
     fputc('\n', cli->io->out);
     show_properties(cli, a, type, is_whole ? NULL : type_find(type->name));
-    show_common(cli, a, value_get_array(answer, "common"));
+    show_common(cli, a, type, value_get_array(answer, "common"));
     return CLI_DONE;
 }

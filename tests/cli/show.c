@@ -390,6 +390,23 @@ Test(show, a_type_has_its_own_properties_and_the_common_ones)
     fake_stop(f);
 }
 
+static void agent_answer(const struct fake_request *request, struct fake_answer *answer, void *data)
+{
+    (void)data;
+    (void)request;
+    answer->json = "{\"name\":\"ocf:a:b\",\"ending_ms\":90000,\"common\":[\"TerminateBudget\"]}";
+}
+
+Test(show, the_default_budget_is_that_of_the_type)
+{
+    struct fake *f = fake_start(agent_answer, NULL);
+    struct run r = RUN(f, "type", "show", "ocf:a:b");
+
+    expect_line(r.out, "  TerminateBudget  DWORD  90000 ms (90 s)  ");
+    run_release(&r);
+    fake_stop(f);
+}
+
 Test(show, get_says_of_each_property_what_it_is)
 {
     struct fake *f = fake_start(types_answer, NULL);
