@@ -37,6 +37,17 @@ static const char *read_text(struct cli *cli, FILE *from)
     return fgets(text, TOKEN_TEXT_BYTES_MAX + 2, from) != NULL ? text : "";
 }
 
+/* Take the token from `text`, which may be all that `invite` has printed, also with --json.
+ * Returns NULL, or what is wrong. */
+static const char *find_token(struct arena *a, const char *text, struct token *ret)
+{
+    const char *fault = token_parse(text, ret);
+
+    for (const char *at = text; fault != NULL && (at = strstr(at, "hf1-")) != NULL; at++)
+        fault = token_parse(arena_strndup(a, at, strcspn(at, " \t\r\n'\"`")), ret);
+    return fault;
+}
+
 int visit_read_token(struct visit *v, struct token *ret)
 {
     struct cli *cli = v->cli;
@@ -63,7 +74,7 @@ int visit_read_token(struct visit *v, struct token *ret)
         for (unsigned i = 0; i < cli->rest_count; i++) /* A line break may have split it. */
             text = arena_printf(&cli->arena, "%s%s", text, cli->rest[i]);
     }
-    const char *fault = token_parse(text, ret);
+    const char *fault = find_token(&cli->arena, text, ret);
     return fault != NULL ? cli_usage(cli, "%s", fault) : visit_take_token(v, ret);
 }
 

@@ -250,3 +250,10 @@ def test_the_folders_above_a_login_for_a_service_let_it_through(s):
     folder = s.dir / "etc" / "clusters" / "site"
     s.run("login", s.token("n1", "user", "monitor"), "--folder", folder)
     assert [p.stat().st_mode & 0o777 for p in (folder.parent, folder)] == [0o755, 0o700]
+
+
+@pytest.mark.parametrize("form", [[], ["--json"]], ids=["text", "json"])
+def test_a_token_file_may_hold_all_that_invite_has_printed(s, form):
+    user = f"saved{len(form)}"
+    (s.dir / user).write_text(s.on("n1", *form, "user", "invite", user))
+    assert f"logged in as {user}" in s.run("login", "--token-file", s.dir / user, user=user).stdout
