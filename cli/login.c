@@ -112,7 +112,7 @@ static int keep(const struct visit *v, const struct value *identity)
 {
     char *text = NULL;
     uint32_t code = login_save(v->cli->options[OPTION_FOLDER], v->key, &v->members.items[v->asked],
-                               identity, &text);
+                               &client_tls(v->client)->key, identity, &text);
     int status = code == 0 ? show(v->cli, identity, text) : CLI_FAILED;
 
     if (code != 0)

@@ -19,6 +19,8 @@
 #include "net/address.h"
 #include "net/client.h"
 
+struct key_id;
+
 #define LOGIN_PREFIX "login:" /* `login:NAME` stands for the addresses of that login's nodes. */
 
 /* Connect as client_open() does. On TCP, use TLS with the login of the cluster that answers there,
@@ -50,10 +52,10 @@ uint32_t login_choose(const char *name, struct login_choice *ret_choice,
 bool login_is_default(const char *socket);
 
 /* Keep `key` as a login, in `folder` or (NULL) in the user's usual place. There it replaces a login
- * to the same cluster, but not one to another cluster of the same name. `answer` is that of
- * identity.get, from a node that has proved itself and was reached at `address`. Returns 0, or a
+ * of the same user to the same cluster, and no other. `answer` is that of identity.get, from a node
+ * that has proved itself, has shown the key `shown`, and was reached at `address`. Returns 0, or a
  * code. *ret_text (to free) is the login's folder, or else why it cannot be written. */
 uint32_t login_save(const char *folder, const struct tls_key *key, const struct address *address,
-                    const struct value *answer, char **ret_text);
+                    const struct key_id *shown, const struct value *answer, char **ret_text);
 
 #endif

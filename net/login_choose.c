@@ -10,8 +10,10 @@
 #include "base/config_text.h"
 #include "base/error.h"
 #include "base/memory.h"
+#include "base/text.h"
 #include "net/login.h"
 #include "net/login_file.h"
+#include "net/voucher.h"
 
 enum { FOLDER_NAME_MAX = 64, NAMESAKES_MAX = 1000 };
 
@@ -184,15 +186,56 @@ static const char *folder_name(struct arena *a, const char *cluster)
     return name;
 }
 
-/* Set l->folder to that of an earlier login to the same cluster, or else to a new folder below
- * `home`. Returns 0 or an errno. */
-static int take_folder(struct login *l, const char *home)
+/* The node that has given a new login. */
+struct giver {
+    const struct key_id *key; /* Proved by the handshake. */
+    const struct value *answer;
+};
+
+static bool knows(const struct key_id *key, void *data)
+{
+    return login_has_key(data, key);
+}
+
+static bool trusts(struct login *l, const struct giver *giver)
+{
+    struct voucher_reader reader = {.index = l->index, .knows = knows, .data = l};
+    struct voucher voucher;
+    const uint8_t *chain;
+    size_t len;
+
+    return login_has_key(l, giver->key) ||
+           (value_get_bin(giver->answer, "vouchers", &chain, &len) &&
+            voucher_leads_to(chain, len, &reader, giver->key, &voucher));
+}
+
+static bool shares_address(const struct login *a, const struct login *b)
+{
+    for (unsigned i = 0; i < a->facts[LOGIN_ADDRESS].count; i++) {
+        if (login_has(b, LOGIN_ADDRESS, a->facts[LOGIN_ADDRESS].items[i]))
+            return true;
+    }
+    return false;
+}
+
+/* Returns whether the new login `l` has made the key of `old` void: a cluster lists one key for a
+ * user. Any cluster can list the keys of another's nodes, so only the giver's own key counts. Two
+ * clusters on the same machines may even share that key of [tls], but not their addresses. */
+static bool supersedes(const struct login *l, struct login *old, const struct giver *giver)
+{
+    return !old->has_authority && l->user[0] != '\0' && name_equal(l->user, old->user) &&
+           shares_address(l, old) && trusts(old, giver);
+}
+
+/* Set l->folder to that of a login that `l` supersedes, or else to a new folder below `home`.
+ * Returns 0 or an errno. */
+static int take_folder(struct login *l, const char *home, const struct giver *giver)
 {
     const char *name = folder_name(l->arena, l->cluster);
     int rc = make_folders(l->arena, home, 0700);
 
     for (unsigned n = 1; rc == 0 && n <= NAMESAKES_MAX; n++) {
-        const struct login *there;
+        struct login *there;
 
         l->folder = n == 1 ? arena_printf(l->arena, "%s/%s", home, name)
                            : arena_printf(l->arena, "%s/%s-%u", home, name, n);
@@ -201,13 +244,14 @@ static int take_folder(struct login *l, const char *home)
         if (errno != EEXIST)
             return errno;
         there = login_read(l->arena, l->folder);
-        if (there != NULL && !there->has_authority && login_shares_key(l, there))
+        if (there != NULL && supersedes(l, there, giver))
             return 0;
     }
     return rc != 0 ? rc : EEXIST;
 }
 
-static uint32_t save(struct login *l, const struct tls_key *key, char **ret_text)
+static uint32_t save(struct login *l, const struct tls_key *key, const struct giver *giver,
+                     char **ret_text)
 {
     const char *home = logins_home(l->arena);
     struct tls_files files;
@@ -219,7 +263,8 @@ static uint32_t save(struct login *l, const struct tls_key *key, char **ret_text
         return ERROR_PATH_NOT_FOUND;
     }
     /* A folder that the user names may be meant for a service, which must be able to reach it. */
-    rc = l->folder[0] != '\0' ? make_folders(l->arena, l->folder, 0755) : take_folder(l, home);
+    rc = l->folder[0] != '\0' ? make_folders(l->arena, l->folder, 0755)
+                              : take_folder(l, home, giver);
     if (rc == 0) {
         files = login_key_files(l);
         code = tls_key_save(key, &files, ret_text);
@@ -237,16 +282,20 @@ static uint32_t save(struct login *l, const struct tls_key *key, char **ret_text
 }
 
 uint32_t login_save(const char *folder, const struct tls_key *key, const struct address *address,
-                    const struct value *answer, char **ret_text)
+                    const struct key_id *shown, const struct value *answer, char **ret_text)
 {
     struct arena a = {0};
     struct login *l = login_new(&a, folder != NULL ? folder : "");
     uint32_t code = ERROR_INVALID_DATA;
+    const char *user;
     char text[300];
 
+    if (value_get_str(value_get_map(answer, "you"), "name", NAME_BYTES_MAX, &user) &&
+        name_is_valid(user))
+        l->user = user;
     if (login_take_list(l, answer)) {
         login_add(l, LOGIN_REACHED, address_format(address, text, sizeof text));
-        code = save(l, key, ret_text);
+        code = save(l, key, &(struct giver){shown, answer}, ret_text);
     } else {
         *ret_text = xstrdup("the node has not told the keys of the cluster's nodes");
     }

@@ -41,7 +41,8 @@ struct login *login_new(struct arena *a, const char *folder)
 {
     struct login *l = arena_alloc(a, sizeof *l);
 
-    *l = (struct login){.arena = a, .folder = arena_printf(a, "%s", folder), .cluster = ""};
+    *l = (struct login){
+        .arena = a, .folder = arena_printf(a, "%s", folder), .cluster = "", .user = ""};
     return l;
 }
 
@@ -165,6 +166,8 @@ static void take_line(struct login *l, char *line)
     value[strcspn(value, "\r\n")] = '\0';
     if (strcmp(line, "cluster") == 0 && name_is_valid(value))
         l->cluster = arena_printf(l->arena, "%s", value);
+    if (strcmp(line, "user") == 0 && name_is_valid(value))
+        l->user = arena_printf(l->arena, "%s", value);
     if (strcmp(line, "index") == 0)
         l->index = strtoull(value, NULL, 10);
     for (enum login_fact fact = 0; fact < LOGIN_FACTS; fact++) {
@@ -261,6 +264,8 @@ static void encode(const struct login *l, struct bytes *text)
 {
     bytes_printf(text, "# The nodes that this login trusts. Holdfast keeps the file up to date.\n");
     bytes_printf(text, "cluster %s\nindex %" PRIu64 "\n", l->cluster, l->index);
+    if (l->user[0] != '\0')
+        bytes_printf(text, "user %s\n", l->user);
     for (enum login_fact fact = 0; fact < LOGIN_FACTS; fact++) {
         for (unsigned i = 0; i < l->facts[fact].count; i++)
             bytes_printf(text, "%s %s\n", FACT_WORDS[fact], l->facts[fact].items[i]);

@@ -40,6 +40,7 @@ struct login {
     struct login *next; /* Of logins_find(). */
     const char *folder;
     const char *cluster; /* "": not known. */
+    const char *user;    /* Under which the cluster lists the key; "": not known. */
     uint64_t index;      /* Of the command as of which the nodes are listed. */
     struct login_words facts[LOGIN_FACTS];
     bool has_authority;

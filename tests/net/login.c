@@ -114,6 +114,8 @@ static const char *where(const struct node *n)
     return arena_printf(&arena, "127.0.0.1:%u", n->address.port);
 }
 
+static const char *invited = "ops"; /* The user that lists() tells of. */
+
 /* Let `n` say that, as of `index`, its cluster has the nodes `first` and (or NULL) `second`. */
 static void lists(struct node *n, const char *cluster, uint64_t index, const struct node *first,
                   const struct node *second)
@@ -124,7 +126,9 @@ static void lists(struct node *n, const char *cluster, uint64_t index, const str
     struct msgpack_sink m;
 
     msgpack_sink_init(&m, &b);
-    sink_map(&m.sink, 4);
+    sink_map(&m.sink, 5);
+    sink_kv_map(&m.sink, "you", 1);
+    sink_kv_str(&m.sink, "name", invited);
     sink_kv_str(&m.sink, "cluster", cluster);
     sink_kv_bin(&m.sink, "vouchers", n->vouchers.data, n->vouchers.len);
     sink_kv_uint(&m.sink, "index", index);
@@ -153,7 +157,8 @@ static const char *log_in(const struct tls_key *user, const struct node *at)
     char *text = NULL;
     const char *name;
 
-    cr_assert_eq(login_save(NULL, user, &at->address, at->answer, &text), 0, "%s", text);
+    cr_assert_eq(login_save(NULL, user, &at->address, tls_key_id(at->key), at->answer, &text), 0,
+                 "%s", text);
     name = arena_printf(&arena, "%s", text + strlen(home) + 1);
     free(text);
     return name;
@@ -212,6 +217,42 @@ Test(login, a_new_login_to_the_same_cluster_replaces_the_old)
     cr_expect_str_eq(log_in(alice, n1), "_._c");
     cr_expect_str_eq(log_in(bob, n1), "_._c");
     cr_expect_str_eq(call(n1), "bob");
+}
+
+Test(login, a_cluster_that_lists_the_key_of_another_replaces_no_login)
+{
+    lists(n1, "prod", 5, n1, NULL);
+    lists(n2, "prod", 5, n2, n1);
+    cr_expect_str_eq(log_in(alice, n1), "prod");
+    cr_expect_str_eq(log_in(bob, n2), "prod-2");
+}
+
+Test(login, a_cluster_with_the_same_key_at_other_addresses_replaces_no_login)
+{
+    tls_key_drop(n2->key);
+    n2->key = tls_key_hold(n1->key);
+    lists(n1, "prod", 5, n1, NULL);
+    lists(n2, "prod", 5, n2, NULL);
+    cr_expect_str_eq(log_in(alice, n1), "prod");
+    cr_expect_str_eq(log_in(bob, n2), "prod-2");
+}
+
+Test(login, another_user_of_the_same_cluster_replaces_no_login)
+{
+    lists(n1, "prod", 5, n1, NULL);
+    cr_expect_str_eq(log_in(alice, n1), "prod");
+    invited = "guest";
+    lists(n1, "prod", 6, n1, NULL);
+    cr_expect_str_eq(log_in(bob, n1), "prod-2");
+}
+
+Test(login, a_node_that_joined_later_replaces_the_login_by_its_voucher)
+{
+    lists(n1, "prod", 5, n1, NULL);
+    cr_expect_str_eq(log_in(alice, n1), "prod");
+    admit(n2, n1, 6);
+    lists(n2, "prod", 7, n1, n2);
+    cr_expect_str_eq(log_in(bob, n2), "prod");
 }
 
 Test(login, unknown_addresses_are_called_plain_until_a_login_is_chosen)
