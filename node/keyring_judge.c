@@ -14,14 +14,35 @@ static bool is_listed(const struct key_id *key, void *data)
     return key_list_node_of(data, key) != 0;
 }
 
+static bool is_of_entry(const struct key_id *key, void *data)
+{
+    return key_entry_has(data, key);
+}
+
+/* A departing node vouches for nobody but itself. It may have changed its key around its eviction,
+ * and the state lists no new key for it any more; yet the others may need its vote. */
 static bool chain_leads_to(struct keyring *k, const void *chain, size_t len, uint32_t id,
                            const struct key_id *key, struct voucher *ret)
 {
     const struct key_entry *e = key_list_find(&k->now.list, id);
     struct voucher_reader reader = {k->now.list.version.index, is_listed, &k->now.list};
 
-    return (e == NULL || e->standing != KEY_DEPARTING) &&
-           voucher_leads_to(chain, len, &reader, key, ret) && ret->node == id;
+    if (e != NULL && e->standing == KEY_DEPARTING) {
+        reader.knows = is_of_entry;
+        reader.data = (void *)e;
+    }
+    return voucher_leads_to(chain, len, &reader, key, ret) && ret->node == id;
+}
+
+/* Get the node for which vouchers have led to `key`, even a departing one; 0: none. */
+static uint32_t vouched_node_of(const struct keyring *k, const struct key_id *key)
+{
+    uint32_t id = 0;
+
+    for (unsigned i = 0; id == 0 && i < NODES_MAX; i++)
+        if (key_id_equal(&k->vouched[i].voucher.key, key))
+            id = k->vouched[i].voucher.node;
+    return id;
 }
 
 void keyring_review_vouched(struct keyring *k)
@@ -48,7 +69,8 @@ static bool take_vouchers(struct keyring *k, uint32_t id, const struct key_id *k
         !chain_leads_to(k, vouchers->bin, vouchers->len, id, key, &v))
         return false;
     for (struct vouched *old = k->vouched; old < k->vouched + NODES_MAX; old++)
-        if (key_id_equal(&old->voucher.key, key))
+        if (key_id_equal(&old->voucher.key, key) ||
+            (old->voucher.node == id && keyring_is_departing(k, id))) /* One place is enough. */
             old->voucher.node = 0;
     while (place < k->vouched + NODES_MAX - 1 && place->voucher.node != 0)
         place++;
@@ -62,12 +84,9 @@ static bool take_vouchers(struct keyring *k, uint32_t id, const struct key_id *k
  * may keep the key of [tls]. */
 uint32_t keyring_node_of(const struct keyring *k, const struct key_id *key)
 {
-    uint32_t id = 0;
+    uint32_t id = vouched_node_of(k, key);
 
-    for (unsigned i = 0; id == 0 && i < NODES_MAX; i++)
-        if (key_id_equal(&k->vouched[i].voucher.key, key))
-            id = k->vouched[i].voucher.node;
-    return id != 0 ? id : key_list_node_of(&k->now.list, key);
+    return id != 0 && !keyring_is_departing(k, id) ? id : key_list_node_of(&k->now.list, key);
 }
 
 void keyring_write_claim(const struct keyring *k, struct sink *s)
@@ -182,8 +201,8 @@ const char *keyring_refuse(struct keyring *k, uint32_t id, const struct tls_peer
                    "Renew that certificate, and run `holdfast node rekey` there",
                    id, peer->distrust);
     uint32_t holder = keyring_node_of(k, &peer->key);
-    if ((e != NULL && key_entry_has(e, &peer->key)) || (holder == id && id != 0) ||
-        take_vouchers(k, id, &peer->key, vouchers))
+    if ((e != NULL && key_entry_has(e, &peer->key)) ||
+        (id != 0 && vouched_node_of(k, &peer->key) == id) || take_vouchers(k, id, &peer->key, vouchers))
         return NULL;
     if (holder != 0)
         return say(k, "the key %s is that of node %u, not of node %u: look at the addresses",

@@ -176,6 +176,22 @@ Test(keyring, a_voucher_counts_until_its_signer_is_evicted)
     cr_assert(takes(&s, &s.rings[2], 2));
     evict(&s, "n2");
     cr_assert_eq(keyring_node_of(*s.k, key_of(&s.rings[2])), 0);
+    teardown(&s);
+}
+
+Test(keyring, a_departing_node_keeps_only_its_vote_under_a_new_key)
+{
+    struct stage s;
+
+    setup(&s);
+    evict(&s, "n2");
+    cr_assert_eq(rekey(&s.rings[2]), 0);
+    cr_assert(keyring_is_departing(*s.k, 2) && takes(&s, &s.rings[2], 2));
+    cr_assert_eq(keyring_node_of(*s.k, key_of(&s.rings[2])), 0);
+    cr_assert_not(takes(&s, &s.rings[2], 3));
+    cr_assert_eq(apply(&s, (struct command){.kind = COMMAND_NODE_REMOVED, .node_removed = {2}}), 0);
+    come_up(&s, 3);
+    keyring_follow(*s.k, s.state);
     cr_assert_not(takes(&s, &s.rings[2], 2));
     teardown(&s);
 }
