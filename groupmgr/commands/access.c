@@ -251,6 +251,12 @@ static uint32_t secure_check(const struct cluster *c, const struct command *cmd,
                           "evict it",
                           n->name);
     }
+    /* The state has no key of an evicted node, so a node that has joined since never learns it. */
+    if (cluster_next_departing(c, 0) != 0)
+        return refuse(reply, ERROR_INVALID_STATE,
+                      "node %u was evicted, and the others may still need its vote: try again when "
+                      "it has left",
+                      cluster_next_departing(c, 0));
     return 0;
 }
 
