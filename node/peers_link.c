@@ -150,6 +150,17 @@ static const char *answer_fault(const struct peer *p, const struct value *result
     return fault;
 }
 
+/* Return whether this node has changed its key since it dialled `l`. The other node may have
+ * dropped the former key by now, and then takes this node for an old copy of its folder. Such a
+ * refusal must not end this node: if it is no member, the next connection is refused, too. */
+static bool shows_former_key(const struct link *l)
+{
+    const struct tls_peer *tls = rpc_conn_tls(l->conn);
+
+    return tls != NULL &&
+           !key_id_equal(&tls->own, tls_key_id(keyring_own(l->peer->peers->config.keyring)));
+}
+
 static void hello_answered(uint32_t code, const char *message, const struct value *result,
                            void *data)
 {
@@ -171,7 +182,8 @@ static void hello_answered(uint32_t code, const char *message, const struct valu
     if (code == ERROR_ACCESS_DENIED && tls == NULL && strstr(message, "secured") != NULL)
         keyring_try_tls(c->keyring, p->id, true);
     const char *fault = code != 0 ? message : answer_fault(p, result);
-    if (code == ERROR_CLUSTER_NODE_NOT_MEMBER && !keyring_is_departing(c->keyring, p->id))
+    if (code == ERROR_CLUSTER_NODE_NOT_MEMBER && !keyring_is_departing(c->keyring, p->id) &&
+        !shows_former_key(l))
         c->expelled(message, c->data);
     if (fault != NULL) {
         link_refuse(l, fault);

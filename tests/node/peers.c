@@ -234,6 +234,40 @@ Test(peers, who_is_asked_again_may_say_that_this_node_was_evicted)
     teardown(&w);
 }
 
+static void on_rekeyed(uint32_t code, const char *why, void *data)
+{
+    cr_assert_eq(code, 0, "%s", why);
+    *(bool *)data = true;
+}
+
+Test(peers, a_refusal_of_the_former_key_does_not_end_this_node)
+{
+    struct world w;
+    struct ring other;
+    bool rekeyed = false;
+
+    setup(&w);
+    ring_setup(&other, 2);
+    rpc_server_set_key(w.server, keyring_own(other.k));
+    keyring_try_tls(w.ring.k, 2, true);
+    keyring_start(w.ring.k, &w.loop);
+    w.silent = true;
+    RUN_UNTIL(&w, w.held != NULL);
+    cr_assert(keyring_rekey(w.ring.k, on_rekeyed, &rekeyed));
+    RUN_UNTIL(&w, rekeyed);
+    rpc_reply_error(w.held, ERROR_CLUSTER_NODE_NOT_MEMBER, NULL);
+    w.held = NULL;
+    w.silent = false;
+    RUN_UNTIL(&w, w.connected > 0);
+    cr_assert_eq(w.expelled, 0);
+
+    w.error = ERROR_CLUSTER_NODE_NOT_MEMBER;
+    peers_probe(w.peers, 2);
+    RUN_UNTIL(&w, w.expelled > 0);
+    teardown(&w);
+    ring_teardown(&other);
+}
+
 /* It says nothing of epochs, so it is of the first. */
 static void expect_unusable_and_tried_again(struct world *w);
 Test(peers, one_of_another_epoch_is_no_peer)
