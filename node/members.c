@@ -8,6 +8,7 @@
 #include "base/memory.h"
 #include "consensus/consensus.h"
 #include "node/config.h"
+#include "node/followers.h"
 #include "node/peers.h"
 #include "node/peers_file.h"
 #include "node/relay.h"
@@ -15,7 +16,7 @@
 #include "node/voters.h"
 
 enum {
-    SERVERS_MAX = 2 * NODES_MAX,
+    ROLL_CALL_TIMEOUT_MS = 5000,
     REMOVED_TIMEOUT_MS = 5000,
     LEADERLESS_MS = 2000, /* After this time without a leader, ask if this node is a member. */
     PROBE_MS = 500,
@@ -32,10 +33,11 @@ struct members {
     uint32_t self;
     uint64_t led_since_ms;   /* Boot time since which this node leads; 0: it does not. */
     uint64_t leader_seen_ms; /* When a leader was last known. */
-    struct follower {
-        uint32_t id; /* 0: this entry is free. */
-        uint64_t heard_ms, wrote_ms, index;
-    } followers[SERVERS_MAX]; /* Nodes that follow this leader, with their last answers. */
+    struct followers followers;
+    struct roll_call {
+        struct voter_change change; /* The change that waits; VOTER_CHANGE_NONE: none does. */
+        uint64_t began_ms, index;   /* When the change was chosen, and where the log ended then. */
+    } roll_call;
     uint64_t probed_ms;
     uint32_t detained; /* Evicted voter that must stay, as last logged; 0: none. */
     bool removed_under_way;
@@ -51,40 +53,35 @@ static enum voter_role role_of(enum consensus_role role)
                                        : VOTER_SPARE;
 }
 
-/* Note the answer of a follower. A node whose disk hangs answers, too, but does not help a
- * majority. So `wrote_ms` is set only for nodes that write, or have all that is committed. */
-void members_on_follow(struct members *m, uint32_t id, uint64_t index)
-{
-    struct consensus_end end;
-    struct follower *place = &m->followers[0];
+static void on_timer(uv_timer_t *timer);
 
-    for (unsigned i = 0; i < SERVERS_MAX && place->id != id; i++)
-        if (m->followers[i].id == id || m->followers[i].heard_ms < place->heard_ms)
-            place = &m->followers[i];
-    consensus_log_end(m->consensus, &end);
-    uint64_t now = clock_boot_ms();
-    bool writes = place->id != id || index > place->index || index >= end.committed;
-    *place = (struct follower){id, now, writes ? now : place->wrote_ms, index};
+static bool has_answered_roll_call(const struct members *m, uint32_t id)
+{
+    struct follower f = followers_get(&m->followers, id);
+
+    return m->roll_call.change.kind != VOTER_CHANGE_NONE && f.heard_ms >= m->roll_call.began_ms &&
+           f.index > m->roll_call.index;
 }
 
-/* Get when node `id` last answered this leader; 0: never. */
-static uint64_t heard_ms(const struct members *m, uint32_t id)
+void members_on_follow(struct members *m, uint32_t id, uint64_t index)
 {
-    for (unsigned i = 0; i < SERVERS_MAX; i++)
-        if (m->followers[i].id == id)
-            return m->followers[i].heard_ms;
-    return 0;
+    bool had_answered = has_answered_roll_call(m, id);
+    struct consensus_end end;
+
+    consensus_log_end(m->consensus, &end);
+    followers_note(&m->followers, id, index, end.committed, clock_boot_ms());
+    /* Go on from the timer: raft must not be called from its own callbacks. */
+    if (!had_answered && has_answered_roll_call(m, id) && !m->closing)
+        uv_timer_start(&m->timer, on_timer, 0, m->config->timing.pulse_ms);
 }
 
 static bool follows(const struct members *m, uint32_t id)
 {
+    struct follower f = followers_get(&m->followers, id);
     uint64_t now = clock_boot_ms();
 
-    for (unsigned i = 0; i < SERVERS_MAX; i++)
-        if (m->followers[i].id == id)
-            return now - m->followers[i].heard_ms < m->config->timing.election_ms &&
-                   now - m->followers[i].wrote_ms < m->config->timing.lease_ms / 2;
-    return false;
+    return f.id != 0 && now - f.heard_ms < m->config->timing.election_ms &&
+           now - f.wrote_ms < m->config->timing.lease_ms / 2;
 }
 
 /* Return whether server `id` is up. To a leader, a voter is up if it follows, whatever the state
@@ -114,6 +111,7 @@ static struct voter_member member_of(const struct members *m, uint32_t id, enum 
     v.departing = cluster_departed(c, id, NULL) || cluster_is_vacant(c, id);
     v.leader = id == m->self;
     v.up = is_up(m, id, role, n);
+    v.answered = has_answered_roll_call(m, id);
     v.lost = !v.up && clock_boot_ms() - m->led_since_ms >= grace_ms;
     if (n == NULL)
         return v;
@@ -226,17 +224,43 @@ static enum voters_mode mode_of(const struct members *m, uint64_t now)
     return now - m->led_since_ms < m->config->timing.lease_ms ? VOTERS_HEARSAY : VOTERS_AUTOMATIC;
 }
 
+static void barrier_done(uint32_t code, void *data)
+{
+    (void)code; /* The answers to the barrier's entry count, and members_on_follow() gets them. */
+    (void)data;
+}
+
+/* Ask which servers are there now: each one acknowledges the new entry that a read causes. */
+static void call_roll(struct members *m, const struct voter_change *change, uint64_t now)
+{
+    struct consensus_end end;
+
+    consensus_log_end(m->consensus, &end);
+    m->roll_call = (struct roll_call){*change, now, end.index};
+    relay_read(m->relay, ROLL_CALL_TIMEOUT_MS, barrier_done, NULL);
+}
+
 static void lead(struct members *m, uint64_t now)
 {
+    const struct voter_change *waiting = &m->roll_call.change;
     struct voter_member servers[SERVERS_MAX];
-    struct voter_change change;
 
     if (m->led_since_ms == 0)
         m->led_since_ms = now;
     if (consensus_is_changing(m->consensus))
         return;
     tell_removed(m);
-    change = voters_next(servers, gather(m, servers), mode_of(m, now));
+    unsigned count = gather(m, servers);
+    struct voter_change change = voters_next(servers, count, mode_of(m, now));
+    if (voters_are_changed(servers, count, &change)) {
+        if (change.kind != waiting->kind || change.id != waiting->id) {
+            call_roll(m, &change, now);
+            return;
+        }
+        if (!voters_have_answered(servers, count, &change))
+            return;
+    }
+    m->roll_call = (struct roll_call){0};
     if (change.kind == VOTER_CHANGE_NONE)
         log_detained(m, &change);
     else if (carry_out(m, &change) == 0)
@@ -297,7 +321,7 @@ static bool writes(const struct members *m, uint32_t id, uint64_t since_ms)
 {
     if (id == m->self)
         return consensus_writing_ms(m->consensus) < m->config->timing.lease_ms / 2;
-    return heard_ms(m, id) > since_ms && follows(m, id);
+    return followers_get(&m->followers, id).heard_ms > since_ms && follows(m, id);
 }
 
 bool members_cannot_lose(const struct members *m, uint32_t id, uint64_t since_ms)
@@ -348,10 +372,12 @@ static void on_timer(uv_timer_t *timer)
     uint64_t now = clock_boot_ms();
 
     peers_file_keep(m->directory, replica_cluster(m->replica));
-    if (consensus_is_settled(m->consensus))
+    if (consensus_is_settled(m->consensus)) {
         lead(m, now);
-    else
+    } else {
         m->led_since_ms = 0;
+        m->roll_call = (struct roll_call){0};
+    }
     if (consensus_leader(m->consensus) != 0)
         m->leader_seen_ms = now;
     if (now - m->probed_ms >= PROBE_MS &&

@@ -2,8 +2,14 @@
  *
  * The state says what is wanted: which nodes are members, and which were evicted. The leader
  * compares this with the configuration, and carries out one change after another, as voters.h
- * decides. Nothing is remembered here, so a new leader goes on where the last one was, and no
+ * decides. No request is remembered here, so a new leader goes on where the last one was, and no
  * request is refused because another one is under way.
+ *
+ * Invariant: a change of the voters begins only when a majority of the new voters, and the one that
+ * is promoted, have written an entry that was appended after the change was chosen (a *roll call*).
+ * Raft uses a configuration as soon as it is in the log, and cannot take it back without its
+ * majority. A voter that has died counts as up for an election time-out, but writes no such entry:
+ * the change waits until voters.h chooses another one. A death after the answer is not covered.
  *
  * Every node also checks whether it still is a member. Raft does not tell a node that it was
  * evicted, so a node that knows no leader, or has seen its own eviction, asks the others

@@ -286,3 +286,37 @@ struct voter_change voters_next(const struct voter_member *members, unsigned cou
         change = balance(members, count);
     return change.kind != VOTER_CHANGE_NONE ? change : leaves;
 }
+
+/* ----------------------------------------------------------------- roll call */
+
+static bool votes_after(const struct voter_member *m, const struct voter_change *change)
+{
+    if (m->id == change->id && change->kind == VOTER_CHANGE_ASSIGN)
+        return change->role == VOTER_VOTER;
+    return m->role == VOTER_VOTER && !(m->id == change->id && change->kind == VOTER_CHANGE_REMOVE);
+}
+
+bool voters_are_changed(const struct voter_member *m, unsigned count,
+                        const struct voter_change *change)
+{
+    for (unsigned i = 0; i < count; i++)
+        if (votes_after(&m[i], change) != (m[i].role == VOTER_VOTER))
+            return true;
+    return false;
+}
+
+bool voters_have_answered(const struct voter_member *m, unsigned count,
+                          const struct voter_change *change)
+{
+    unsigned voters = 0, answered = 0;
+
+    for (unsigned i = 0; i < count; i++) {
+        if (!votes_after(&m[i], change))
+            continue;
+        if (m[i].role != VOTER_VOTER && !m[i].answered)
+            return false;
+        voters++;
+        answered += m[i].answered;
+    }
+    return answered > voters / 2;
+}

@@ -43,6 +43,7 @@ struct voter_member {
     enum voter_role role;
     bool departing; /* Evicted. */
     bool up;        /* For a voter: it answers the leader, so it counts for a majority. */
+    bool answered;  /* Has answered the roll call for the next change (members.h). */
     bool lost;      /* Down for longer than the grace period. */
     bool leaving;   /* Stopping in good order, or being fenced; never if roles are fixed. */
     bool gone;      /* Has reported its end: it votes as long as it is needed (stop.c). */
@@ -78,5 +79,13 @@ struct voter_change voters_next(const struct voter_member *members, unsigned cou
                                 enum voters_mode mode);
 /* Get the change that rule 2 asks for. While there is one, a node that stops must wait. */
 struct voter_change voters_relieve(const struct voter_member *members, unsigned count);
+
+/* Return whether `change` gives a member a vote, or takes one. */
+bool voters_are_changed(const struct voter_member *members, unsigned count,
+                        const struct voter_change *change);
+/* Return whether a majority of the voters after `change` has `answered`, and so has the member that
+ * gets a vote by it. */
+bool voters_have_answered(const struct voter_member *members, unsigned count,
+                          const struct voter_change *change);
 
 #endif

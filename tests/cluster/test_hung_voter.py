@@ -72,3 +72,15 @@ def test_a_dead_one_is_declared_down_while_an_evicted_one_has_to_vote_on():
         assert ask(c, leader, "node.evict", name=evicted, client=1, seq=1)["code"] == 0
         c.kill([dies])
         wait_for(lambda: ask(c, leader, "node.get", name=dies)["state"] == "Down", 20)
+
+
+def test_the_other_one_votes_on_when_it_is_evicted_just_after_a_death():
+    """The dead voter still counts as up. With the leader alone it would be no majority."""
+    with cluster_of("loopback") as c:
+        wait_for(lambda: {n["role"] for n in ask(c, "n1", "node.list")} == {"voter"})
+        leader = ask(c, "n1", "cluster.status")["leader"]
+        evicted, dies = (n for n in c.names if n != leader)
+        c.kill([dies])
+        assert ask(c, leader, "node.evict", name=evicted, client=1, seq=1)["code"] == 0
+        wait_for((c.dir / evicted / "diverged").exists, 20)
+        assert is_written(c, leader, 2)

@@ -16,7 +16,7 @@ struct cast {
 /* "A! B c C- D-- e@x w Vx": one word for each member, in order of id. A capital is a
  * voter, a small letter a stand-by, '.' a spare, '+' in no configuration; then:
  * '!' leads, '-' is down, '=' is down for longer than the grace period, '*' a witness,
- * 'x' was evicted, and after '@' the site. */
+ * 'x' was evicted, '?' seems up but has not answered the roll call, and after '@' the site. */
 static void cast_read(struct cast *c, const char *text)
 {
     char copy[TEXT_MAX], *rest = copy, *word;
@@ -44,6 +44,7 @@ static void cast_read(struct cast *c, const char *text)
         m->witness = strchr(kept, '*') != NULL;
         m->departing = strchr(kept + 1, 'x') != NULL;
         m->leaving = strchr(kept, '>') != NULL;
+        m->answered = m->up && strchr(kept, '?') == NULL;
         m->gone = strchr(kept, '~') != NULL;
     }
 }
@@ -130,6 +131,28 @@ Test(voters, no_change_costs_the_majority)
     };
 
     PLAY(rows, VOTERS_FIXED);
+}
+
+Test(voters, a_change_waits_for_the_answers_of_the_new_majority)
+{
+    static const struct row rows[] = {
+        {"A! Bx C", "begins"},     {"A! Bx? C", "begins"},     {"A! Bx C?", "waits"},
+        {"A!? Bx C", "waits"},     {"A! B? C D", "begins"},    {"A! B? C? D", "waits"},
+        {"A! b c?", "begins"},     {"A! b? c", "waits"},       {"A! Bx C d?", "waits"},
+        {"A! Bx C? d", "begins"},  {"A! B? C? dx", "no vote"}, {"A! B? C? +", "no vote"},
+        {"A! B? C? .", "no vote"}, {"A!x B? C?", "no vote"},
+    };
+
+    for (unsigned i = 0; i < sizeof rows / sizeof *rows; i++) {
+        struct cast c;
+
+        cast_read(&c, rows[i].members);
+        struct voter_change change = voters_next(c.members, c.count, VOTERS_AUTOMATIC);
+        const char *fate = !voters_are_changed(c.members, c.count, &change)    ? "no vote"
+                           : voters_have_answered(c.members, c.count, &change) ? "begins"
+                                                                               : "waits";
+        cr_expect_str_eq(fate, rows[i].next, "%s: %s", rows[i].members, fate);
+    }
 }
 
 Test(voters, an_evicted_one_that_must_stay_is_named)

@@ -231,6 +231,14 @@ static void verb_expect_attempt(const struct words *w)
         fail("nobody has tried to fence %s for %s ms", m->name, w->word[2]);
 }
 
+/* For schedules that people write: fail unless some node leads now. */
+static void verb_expect_leader(const struct words *w)
+{
+    (void)w;
+    if (leader() == NULL)
+        fail("nobody leads");
+}
+
 static void verb_backup(const struct words *w)
 {
     for_each(w, machine_back_up);
@@ -479,6 +487,7 @@ static const struct {
     {"confirm", verb_confirm, 2, false},
     {"install", verb_install, 3, false},
     {"expect-attempt", verb_expect_attempt, 3, false},
+    {"expect-leader", verb_expect_leader, 1, false},
     {"crowd", verb_crowd, 2, false},
     {"readers", verb_readers, 2, false},
     {"disk", verb_disk, 3, true},
