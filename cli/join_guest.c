@@ -66,6 +66,19 @@ int join_become_guest(struct join *j)
 
 /* ---------------------------------------------------------------------- asking */
 
+/* Returns true, after a report, if the daemon would be started without [tls]. */
+static bool lacks_tls(const struct join *j)
+{
+    if (j->tls.key != NULL || cli_has(j->cli, OPTION_NO_START))
+        return false;
+    cli_report(j->cli, j->about, ERROR_ACCESS_DENIED,
+               "the nodes of this cluster need a certificate of its authority: nothing was changed",
+               arena_printf(&j->cli->arena,
+                            "repeat this with --no-start, add [tls] to %s, and start holdfastd",
+                            j->config));
+    return true;
+}
+
 int join_preview(struct join *j)
 {
     const struct value *answer;
@@ -85,6 +98,8 @@ int join_preview(struct join *j)
         cli_report(j->cli, j->about, ERROR_INVALID_DATA, "the member's answer is malformed", NULL);
         return CLI_FAILED;
     }
+    if (j->settings == NULL && value_is_true(answer, "needs_tls") && lacks_tls(j))
+        return CLI_FAILED;
     if (j->settings == NULL) { /* These outlive `answers`. */
         struct bytes copy = BYTES_INIT;
         struct msgpack_sink m;

@@ -328,19 +328,35 @@ static void find_level(const struct finder *f, const struct value *status)
             "once none is to go back to an older version: `holdfast cluster update-level`");
 }
 
-static void find_expiry(const struct finder *f, const struct value *status)
+/* Warn of the certificate that `said` tells of, which is that of the node `name`. */
+static void find_expiry_of(const struct finder *f, const char *name, const struct value *said)
 {
     const uint64_t day_ms = 86400 * UINT64_C(1000), now_ms = clock_wall_ms();
-    uint64_t until_ms = value_number(status, "certificate_until_ms");
+    uint64_t until_ms = value_number(said, "certificate_until_ms");
 
     if (until_ms == 0 || until_ms > now_ms + 30 * day_ms)
         return;
     add(f, until_ms > now_ms + 7 * day_ms ? STYLE_BUSY : STYLE_BAD,
-        arena_printf(f->a, "the certificate of %s %s", text_field(f->a, status, "node"),
+        arena_printf(f->a, "the certificate of %s %s", text_is_known(name) ? name : "this node",
                      until_ms > now_ms ? arena_printf(f->a, "expires in %s",
                                                       text_duration(f->a, until_ms - now_ms))
                                        : "has expired"),
-        "renew its files, then `holdfast node rekey NAME`; ask the other nodes, too");
+        "renew its files, then `holdfast node rekey NAME`; if it is down, restart its holdfastd");
+}
+
+/* The answering node is not among `nodes` while it has no state. */
+static void find_expiry(const struct finder *f, const struct value *status)
+{
+    const struct value *nodes = value_get_array(status, "nodes");
+    const char *self = text_field(f->a, status, "node");
+
+    find_expiry_of(f, self, status);
+    for (uint32_t i = 0; nodes != NULL && i < nodes->len; i++) {
+        const char *name = text_field(f->a, &nodes->items[i], "name");
+
+        if (strcmp(name, self) != 0)
+            find_expiry_of(f, name, &nodes->items[i]);
+    }
 }
 
 static void find_open(const struct finder *f, const struct value *status)

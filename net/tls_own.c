@@ -1,7 +1,10 @@
 #include "net/tls_own.h"
 
 #include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
 
+#include "base/memory.h"
 #include "net/tls_private.h"
 
 char *tls_own_fault(const struct tls_key *k)
@@ -32,4 +35,18 @@ uint64_t tls_own_until_ms(const struct tls_key *k)
             until_ms = 1000 * (uint64_t)end;
     }
     return until_ms;
+}
+
+char *tls_own_exposure(const char *path)
+{
+    /* A container's operator often cannot change the mode of the files there. */
+    static const char CONTAINER_SECRETS[] = "/run/secrets/";
+    struct stat file;
+
+    if (strncmp(path, CONTAINER_SECRETS, sizeof CONTAINER_SECRETS - 1) == 0 ||
+        stat(path, &file) != 0 || (file.st_mode & S_IROTH) == 0)
+        return NULL;
+    return xasprintf("every user may read the key %s, which is full power over the cluster: "
+                     "chmod 600 %s",
+                     path, path);
 }

@@ -1,4 +1,4 @@
-/* Judges a key's certificate from an authority as other nodes will. Any thread. */
+/* What is wrong with a key whose certificate is from an authority. Any thread. */
 #ifndef HOLDFAST_NET_TLS_OWN_H
 #define HOLDFAST_NET_TLS_OWN_H
 
@@ -10,5 +10,10 @@ char *tls_own_fault(const struct tls_key *k);
 /* Get when the first certificate of the key's chain expires, in ms since 1970; 0 if the key has no
  * authority. */
 uint64_t tls_own_until_ms(const struct tls_key *k);
+/* Get a warning (to free) if every user may read the key in `path`; otherwise NULL. Blocks. */
+char *tls_own_exposure(const char *path);
+/* Return whether the authority has signed the peer's certificate, and yet does not vouch for it:
+ * it has expired, say. `peer` may be NULL. */
+bool tls_peer_has_lapsed(const struct tls_peer *peer);
 
 #endif

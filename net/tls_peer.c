@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "base/memory.h"
+#include "net/tls_own.h"
 #include "net/tls_private.h"
 
 /* Add a certificate to `chain`. Returns NULL, or what is wrong with the certificate. */
@@ -46,10 +47,18 @@ void tls_chain_release(struct tls_chain *chain)
         gnutls_x509_crt_deinit(chain->certificates[--chain->len]);
 }
 
+static const char FOREIGN[] = "its certificate is not signed by the authority";
+
+bool tls_peer_has_lapsed(const struct tls_peer *peer)
+{
+    return peer != NULL && peer->distrust != NULL && !key_id_is_none(&peer->key) &&
+           strcmp(peer->distrust, FOREIGN) != 0;
+}
+
 static const char *distrust_text(unsigned status, enum tls_side side)
 {
     if (status & (GNUTLS_CERT_SIGNER_NOT_FOUND | GNUTLS_CERT_SIGNER_NOT_CA))
-        return "its certificate is not signed by the authority";
+        return FOREIGN;
     if (status & GNUTLS_CERT_EXPIRED)
         return "its certificate, or one above it, has expired";
     if (status & GNUTLS_CERT_NOT_ACTIVATED)

@@ -22,6 +22,7 @@ struct config_peer {
     char *address; /* host:port */
     enum consensus_role role;
     bool witness; /* The peer votes and owns no groups. */
+    uint32_t founder_id; /* If `id` is 0: the id that it had as a founder, or 0. node/peer_ids.h */
 };
 
 /* The longest time that [timing] may give. */

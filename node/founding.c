@@ -10,6 +10,7 @@
 #include "net/rpc.h"
 #include "node/config.h"
 #include "node/keyring.h"
+#include "node/peer_ids.h"
 #include "node/peers.h"
 
 enum { RETRY_MS = 100, RETRY_MS_MAX = 1000, CALL_MS = 2000, REFUSAL_BYTES_MAX = 400 };
@@ -17,6 +18,7 @@ enum { RETRY_MS = 100, RETRY_MS_MAX = 1000, CALL_MS = 2000, REFUSAL_BYTES_MAX = 
 struct founder {
     struct founding *founding;
     const struct config_peer *peer;
+    uint32_t id;
     struct rpc_dial *dial;
     struct rpc_conn *conn;
     char *refusal; /* Why the last try failed although the founder answered; NULL: it did not. */
@@ -34,13 +36,13 @@ struct founding {
 
 static bool is_awaited(const struct founder *o)
 {
-    return keyring_awaits_founder(o->founding->config.keyring, o->peer->id);
+    return keyring_awaits_founder(o->founding->config.keyring, o->id);
 }
 
 static const struct founder *founder_of(const struct founding *f, uint32_t id)
 {
     for (unsigned i = 0; i < f->count; i++)
-        if (f->others[i].peer->id == id)
+        if (f->others[i].id == id)
             return &f->others[i];
     return NULL;
 }
@@ -59,15 +61,15 @@ bool founding_awaits(const struct founding *f, uint32_t id, const char **ret_ref
 static const char *take_key(const struct founder *o, const struct key_id *key)
 {
     const struct founding_config *c = &o->founding->config;
-    bool is_new = keyring_node_of(c->keyring, key) != o->peer->id;
-    const char *fault = keyring_add_founder(c->keyring, o->peer->id, key);
+    bool is_new = keyring_node_of(c->keyring, key) != o->id;
+    const char *fault = keyring_add_founder(c->keyring, o->id, key);
 
     if (fault != NULL || !is_new)
         return fault;
     log_info("founding", "founder %s has proved itself; its key is %s", o->peer->name,
              key_id_brief(key).text);
-    peers_hurry(c->peers, o->peer->id);
-    (void)peers_get(c->peers, o->peer->id);
+    peers_hurry(c->peers, o->id);
+    (void)peers_get(c->peers, o->id);
     return NULL;
 }
 
@@ -186,7 +188,7 @@ static void on_proved(uint32_t code, const char *message, const struct value *re
     sink_kv_str(&m.sink, "cluster", c->config->cluster_given);
     sink_kv_uint(&m.sink, "founders", c->founders);
     sink_kv_uint(&m.sink, "id", c->self);
-    sink_kv_uint(&m.sink, "to", o->peer->id);
+    sink_kv_uint(&m.sink, "to", o->id);
     rpc_call(o->conn, "peer.found", &params, CALL_MS, on_found, o);
     bytes_release(&params);
 }
@@ -252,9 +254,10 @@ struct founding *founding_open(const struct founding_config *config)
     f->retry_ms = RETRY_MS;
     for (unsigned i = 0; founds && i < config->config->peer_count; i++) {
         const struct config_peer *p = &config->config->peers[i];
+        uint32_t id = peer_ids_claimable(p);
 
-        if (p->id != 0 && p->id != config->self)
-            f->others[f->count++] = (struct founder){.founding = f, .peer = p};
+        if (id != 0 && id != config->self)
+            f->others[f->count++] = (struct founder){.founding = f, .peer = p, .id = id};
     }
     uv_timer_init(config->loop, &f->timer);
     f->timer.data = f;

@@ -317,6 +317,7 @@ uint32_t keyring_open(const struct config *config, struct keyring **ret, char **
         keyring_free(k);
         return code;
     }
+    keyring_warn_of_own(k);
     const struct key_id *own = tls_key_id(k->now.own);
     k->own_is_durable = key_id_equal(own, &k->store.named);
     k->dirty = !k->own_is_durable || !key_id_equal(own, &k->store.saved) ||

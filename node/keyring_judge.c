@@ -6,6 +6,7 @@
 #include "net/proof.h"
 #include "node/config.h"
 #include "node/keyring_private.h"
+#include "node/peer_ids.h"
 
 /* ------------------------------------------------------------------- vouchers */
 
@@ -162,7 +163,8 @@ static bool admit_founder(struct keyring *k, uint32_t id, const struct tls_peer 
     const struct config *c = k->config;
 
     for (unsigned i = 0; peer->subject != NULL && i < c->peer_count; i++) {
-        if (c->peers[i].id != id || !proof_is_vouched_as(peer, c->peers[i].name) ||
+        if (peer_ids_claimable(&c->peers[i]) != id ||
+            !proof_is_vouched_as(peer, c->peers[i].name) ||
             !key_list_is_unclaimed(&k->now.list, id))
             continue;
         k->dirty = key_list_add(&k->now.list, &(struct key_entry){id, KEY_FOUNDER, {peer->key}}) ||
@@ -198,7 +200,7 @@ const char *keyring_refuse(struct keyring *k, uint32_t id, const struct tls_peer
     if (peer->distrust != NULL)
         return say(k,
                    "the authority in [tls] does not vouch for the certificate of node %u: %.300s. "
-                   "Renew that certificate, and run `holdfast node rekey` there",
+                   "Mend the files of [tls] there, and restart its holdfastd",
                    id, peer->distrust);
     uint32_t holder = keyring_node_of(k, &peer->key);
     if ((e != NULL && key_entry_has(e, &peer->key)) ||

@@ -48,6 +48,30 @@ static uint32_t obtain(const struct config *c, struct tls_key **ret, char **ret_
     return code;
 }
 
+static void warn_of_exposure(const struct config *c)
+{
+    char *exposure = c->tls.key != NULL ? tls_own_exposure(c->tls.key) : NULL;
+
+    if (exposure != NULL)
+        log_warn("keys", "%s", exposure);
+    free(exposure);
+}
+
+/* The node starts in spite of a fault: its clock may be wrong for a while, and a daemon that runs
+ * can be asked why it is alone. */
+void keyring_warn_of_own(const struct keyring *k)
+{
+    char *fault = tls_own_fault(k->now.own);
+
+    if (fault != NULL)
+        log_error("keys",
+                  "the nodes of a secured cluster will refuse this node, because of %s: %s. Mend "
+                  "the files of [tls], try them with `holdfastd --check`, and restart holdfastd",
+                  k->config->tls.certificate, fault);
+    free(fault);
+    warn_of_exposure(k->config);
+}
+
 /* Let the present key vouch for `next`. No command has listed `next` yet, so the voucher has the
  * highest index: it holds for as long as its reader lists the present key. */
 static uint32_t vouch(const struct keyring *k, const struct tls_key *next, uint32_t self,
@@ -132,6 +156,7 @@ static void obtain_aside(uv_work_t *work)
                            r->keyring->config->tls.certificate, fault);
     }
     free(fault);
+    warn_of_exposure(r->keyring->config);
 }
 
 /* Let the present key vouch for that of `r`. A chain has room for few vouchers: changes that the

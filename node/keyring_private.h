@@ -53,6 +53,8 @@ void keyring_review_vouched(struct keyring *k);
 /* Give `k` its key at the start: that of [tls], else that of the folder, else a new one. Returns 0,
  * or a code with *ret_why (to free). */
 uint32_t keyring_find_own(struct keyring *k, char **ret_why);
+/* Log what is wrong with the files of [tls]. Blocks. */
+void keyring_warn_of_own(const struct keyring *k);
 /* Put the new key of the rekey into `r`, which is about to be written. Returns false if there is
  * none yet. */
 bool rekey_prepare(const struct keyring *k, struct key_record *r);

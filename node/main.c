@@ -114,7 +114,7 @@ static int serve(struct config *config, bool foreground)
     return status;
 }
 
-/* Returns whether the files of [tls] are fit to be shown to other nodes; if not, prints why. */
+/* Returns whether the files of [tls] are fit to be shown to other nodes; prints each flaw. */
 static bool check_tls(const char *path, const struct config *config)
 {
     struct tls_files files = {config->tls.key, config->tls.certificate, config->tls.authority};
@@ -124,7 +124,9 @@ static bool check_tls(const char *path, const struct config *config)
     if (files.key == NULL)
         return true;
     bool good = tls_key_load(&files, &key, &why) == 0 && (why = tls_own_fault(key)) == NULL;
-    if (!good)
+    if (good)
+        why = tls_own_exposure(files.key);
+    if (why != NULL)
         fprintf(stderr, "%s: [tls]: %s\n", path, why);
     tls_key_drop(key);
     free(why);

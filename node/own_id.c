@@ -71,8 +71,7 @@ static uint32_t record_write(const char *data_dir, const struct joined *j)
     return code;
 }
 
-/* Digest the founders' names in the order of their ids. Case makes no difference. */
-static uint64_t founders_of(const struct config *c)
+uint64_t own_id_founders(const struct config *c)
 {
     struct bytes text = BYTES_INIT;
 
@@ -184,7 +183,7 @@ uint32_t own_id_find(struct config *config, struct data_dir *folder, const struc
             own_join(config, data_dir_disk(folder), keys, &j);
             code = take_epoch(config, folder, j.epoch, ret_why);
         } else {
-            j = (struct joined){.id = self->id, .founders = founders_of(config)};
+            j = (struct joined){.id = self->id, .founders = own_id_founders(config)};
             code = found_secured(config, keys, ret_why);
         }
         if (code == 0)

@@ -76,5 +76,7 @@ bool own_id_recall(const char *data_dir, struct joined *ret);
 
 /* Return whether node `id` with the data folder `disk` is one of the members in `j`. */
 bool own_id_admits(const struct joined *j, uint32_t id, const char *disk);
+/* Digest the names of `peers` in their order, for joined.founders. Case makes no difference. */
+uint64_t own_id_founders(const struct config *c);
 
 #endif

@@ -11,6 +11,7 @@
 #include "base/memory.h"
 #include "net/guest.h"
 #include "net/msgpack.h"
+#include "net/tls_own.h"
 #include "node/credential.h"
 #include "node/keyring.h"
 #include "node/notify.h"
@@ -32,15 +33,34 @@ struct asking {
     char why[400]; /* The last words of a member, or of the network. */
 };
 
+/* Get what only this node can find wrong with its [tls] (to free), or NULL. The member decides
+ * whether that matters: an open cluster refuses no certificate. */
+static char *tls_misfit(const struct asking *k, const struct tls_peer *member)
+{
+    char *own = tls_own_fault(keyring_own(k->keyring)), *text = NULL;
+
+    if (own != NULL)
+        text = xasprintf("this node's authority does not vouch for this node: %s", own);
+    else if (member->distrust != NULL)
+        text =
+            xasprintf("this node's authority does not vouch for the member: %s", member->distrust);
+    free(own);
+    return text;
+}
+
 /* `member` is the other end of a guest's connection; NULL on a plain one. */
 static void write_request(const struct asking *k, const struct tls_peer *member, struct bytes *out)
 {
     const struct config *c = k->config;
     const struct config_peer *self = config_self(c);
+    char *unfit = member != NULL ? tls_misfit(k, member) : NULL;
     struct msgpack_sink m;
 
     msgpack_sink_init(&m, out);
-    sink_map(&m.sink, member != NULL ? 9 + PROOF_PAIRS : 8);
+    sink_map(&m.sink, (member != NULL ? 9U + PROOF_PAIRS : 8U) + (unfit != NULL));
+    if (unfit != NULL)
+        sink_kv_str(&m.sink, "unfit", unfit);
+    free(unfit);
     if (member != NULL) {
         char *mark = small_file_read(c->data_dir, "rejoin");
 

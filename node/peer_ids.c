@@ -67,8 +67,17 @@ uint32_t peer_ids_recall(struct config *config, char **ret_why)
      * start. */
     if (known.count == 0 && self->id == member.id)
         return 0;
-    for (unsigned i = 0; i < config->peer_count; i++)
-        if (&config->peers[i] != self)
-            config->peers[i].id = id_of(config, &known, &config->peers[i]);
+    bool names_founders = member.founders == own_id_founders(config);
+    for (struct config_peer *p = config->peers; p < config->peers + config->peer_count; p++) {
+        if (p == self)
+            continue;
+        p->founder_id = names_founders ? p->id : 0;
+        p->id = id_of(config, &known, p);
+    }
     return 0;
+}
+
+uint32_t peer_ids_claimable(const struct config_peer *p)
+{
+    return p->id != 0 ? p->id : p->founder_id;
 }

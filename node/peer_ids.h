@@ -17,5 +17,9 @@
  * forgotten, since `peers` may have been corrected. Returns 0, or a code with *ret_why (to free) if
  * the folder cannot be written. */
 uint32_t peer_ids_recall(struct config *config, char **ret_why);
+/* Get the id that `p` may claim as a founder if the keyring has it as unclaimed; 0: none. The
+ * folder does not know a founder that has never been up. Its id is still its place in `peers`, as
+ * long as the file has the names of the first start. */
+uint32_t peer_ids_claimable(const struct config_peer *p);
 
 #endif

@@ -6,6 +6,7 @@
 
 #include "base/memory.h"
 #include "net/msgpack.h"
+#include "net/tls_own.h"
 #include "node/keyring.h"
 #include "node/peers_private.h"
 
@@ -99,6 +100,22 @@ const char *peers_version(const struct peers *ps, uint32_t id)
         if (p->id == id && p->version[0] != '\0')
             return p->version;
     return NULL;
+}
+
+void peers_learn_expiry(struct peers *ps, uint32_t id, const struct value *said)
+{
+    if (!ps->closing && id != 0 && id != ps->config.id)
+        peer_of(ps, id)->certificate_until_ms = value_number(said, "certificate_until_ms");
+}
+
+uint64_t peers_expiry(const struct peers *ps, uint32_t id)
+{
+    if (id == ps->config.id)
+        return tls_own_until_ms(keyring_own(ps->config.keyring));
+    for (const struct peer *p = ps->list; p != NULL; p = p->next)
+        if (p->id == id)
+            return p->certificate_until_ms;
+    return 0;
 }
 
 const char *peers_refusal(const struct peers *ps, uint32_t id)

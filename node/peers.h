@@ -4,7 +4,8 @@
  *   peer.keys      before the hello, if the node has shown a key that is not listed: {vouchers}
  *   peer.hello     first on each connection: {id, disk, epoch, level, version}, with the functional
  *                  level in force, and {only_marks}: why no other call is taken from this node;
- *                  on TLS also {keys}, that node's list of keys (node/keyring.h)
+ *                  on TLS also {keys}, that node's list of keys (node/keyring.h), and
+ *                  {certificate_until_ms}
  *   peer.propose   {code, index, detail}
  *   peer.barrier   {position}; with `glance`, a settled leader answers without a barrier
  *   peer.log       {term, index, leader, waiting}: where its log ends, and marks_is_waiting()
@@ -36,6 +37,7 @@
 struct keyring;
 struct peers;
 struct rpc_conn;
+struct value;
 
 struct peers_config {
     uv_loop_t *loop;
@@ -96,6 +98,11 @@ void peers_learn_version(struct peers *p, uint32_t id, const char *version);
 /* Get the version that node `id` runs; NULL: not known. Borrowed until control returns to the
  * loop. */
 const char *peers_version(const struct peers *p, uint32_t id);
+/* Note when the certificate of node `id` expires, as its hello or its answer to one has `said`. A
+ * node that renews its certificate says hello again, since its connections may stay. */
+void peers_learn_expiry(struct peers *p, uint32_t id, const struct value *said);
+/* Get when the certificate of [tls] of node `id` expires, in ms since 1970; 0: not known. */
+uint64_t peers_expiry(const struct peers *p, uint32_t id);
 /* Get why node `id` refused this node when it was last dialled, in its own words; NULL: it did not,
  * or it did not answer. Borrowed until control returns to the loop. */
 const char *peers_refusal(const struct peers *p, uint32_t id);

@@ -89,6 +89,14 @@ static void link_refuse(struct link *l, const char *fault)
     link_close(l);
 }
 
+/* A plain connection tells nothing: its other end may be an older program. */
+static uint64_t expiry_to_tell(const struct link *l)
+{
+    const struct peers *ps = l->peer->peers;
+
+    return rpc_conn_tls(l->conn) != NULL ? peers_expiry(ps, ps->config.id) : 0;
+}
+
 void peer_judge(struct peer *p)
 {
     struct keyring *k = p->peers->config.keyring;
@@ -97,6 +105,8 @@ void peer_judge(struct peer *p)
         if (l->taken && keyring_refuse(k, p->id, rpc_conn_tls(l->conn), NULL) != NULL) {
             link_close(l);
             p->retry_at_ms = 0;
+        } else if (l->taken && is_in_use(l) && l->told_until_ms != expiry_to_tell(l)) {
+            link_say_hello(l);
         }
     p->outdated = p->current != NULL && !keyring_is_fresh(k, p->id, rpc_conn_tls(p->current->conn));
 }
@@ -191,7 +201,8 @@ static void hello_answered(uint32_t code, const char *message, const struct valu
     }
     value_get_str(result, "version", VERSION_BYTES_MAX, &version);
     peers_learn_version(p->peers, p->id, version);
-    if (l == p->coming) /* Otherwise this was called for peers_probe(). */
+    peers_learn_expiry(p->peers, p->id, result);
+    if (l == p->coming) /* Otherwise the hello was a repeated one. */
         link_take_over(l, refusal);
     keyring_take_list(c->keyring, tls, value_get(result, "keys"));
 }
@@ -205,7 +216,11 @@ void link_say_hello(struct link *l)
     struct msgpack_sink m;
 
     msgpack_sink_init(&m, &params);
-    sink_map(&m.sink, (p->peers->hides_address ? 12U : 13U) + (claims ? KEYRING_CLAIM_PAIRS : 0U));
+    l->told_until_ms = expiry_to_tell(l);
+    sink_map(&m.sink, (p->peers->hides_address ? 12U : 13U) + (claims ? KEYRING_CLAIM_PAIRS : 0U) +
+                          (l->told_until_ms != 0));
+    if (l->told_until_ms != 0)
+        sink_kv_uint(&m.sink, "certificate_until_ms", l->told_until_ms);
     sink_kv_str(&m.sink, "cluster", c->cluster);
     sink_kv_uint(&m.sink, "id", c->id);
     sink_kv_uint(&m.sink, "to", p->id);

@@ -71,6 +71,7 @@ struct guest *guest_new(const struct request *r)
     g->address = address != NULL ? arena_printf(&g->arena, "%s", address) : NULL;
     g->name = copy_text(g, r->params, "name");
     g->disk = copy_text(g, r->params, "disk");
+    g->unfit = copy_text(g, r->params, "unfit");
     if (tls != NULL) {
         g->tls = *tls;
         g->tls.subject = tls->subject != NULL ? arena_printf(&g->arena, "%s", tls->subject) : NULL;

@@ -23,6 +23,7 @@ struct guest {
     struct proof_claim claim;  /* PROOF_NONE: a node that joins an open cluster. */
     const char *name;          /* The name that the guest wants, or that it was invited under. */
     const char *disk;          /* The data folder of a node; NULL: not told. */
+    const char *unfit;         /* Why a node finds that its [tls] does not fit; NULL: not told. */
     struct command cmd;        /* The command to propose; kind 0: none. */
     enum invitation_role role; /* These two are the arguments of guest_admit(). */
     void (*then)(struct guest *g);

@@ -5,7 +5,9 @@
 #include "node/api/guest.h"
 #include "node/api/handlers.h"
 #include "node/api/private.h"
+#include "node/config.h"
 #include "node/founding.h"
+#include "node/keyring.h"
 #include "node/relay.h"
 #include "node/replica.h"
 
@@ -48,7 +50,10 @@ static void preview(struct guest *g)
     struct msgpack_sink m;
 
     msgpack_sink_init(&m, &result);
-    sink_map(&m.sink, 3);
+    sink_map(&m.sink, 4);
+    sink_kv_bool(&m.sink, "needs_tls",
+                 g->api->config.file->tls.authority != NULL &&
+                     keyring_is_secured(g->api->config.keyring));
     sink_kv_str(&m.sink, "name", g->name);
     sink_str(&m.sink, "settings");
     view_settings(&v, &m.sink);

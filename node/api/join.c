@@ -151,6 +151,24 @@ static void propose(struct guest *g)
     relay_change(a->config.relay, &g->cmd, GUEST_CHANGE_MS, joining_done, g);
 }
 
+/* Refuse a node that would be a member and get no connection. Its invitation stays unused. */
+static void propose_if_fit(struct guest *g)
+{
+    const char *fault = g->unfit;
+
+    if (fault == NULL && g->tls.distrust != NULL)
+        fault = arena_printf(&g->arena, "the cluster's authority does not vouch for this node: %s",
+                             g->tls.distrust);
+    if (fault == NULL || !keyring_is_secured(g->api->config.keyring))
+        propose(g);
+    else
+        guest_refuse(g, ERROR_ACCESS_DENIED,
+                     arena_printf(&g->arena,
+                                  "%s. All nodes need [tls] of one authority, or none: mend this "
+                                  "node's file, and restart holdfastd",
+                                  fault));
+}
+
 /* Get why the caller's file does not fit this cluster, or NULL. */
 static const char *file_fault(struct api *a, const char *cluster, uint32_t lease_ms)
 {
@@ -201,5 +219,5 @@ void serve_join(const struct request *r)
     }
     if (value_is_true(params, "replace"))
         g->cmd.join.flags |= NODE_JOIN_REPLACE;
-    guest_admit(g, INVITE_NODE, propose);
+    guest_admit(g, INVITE_NODE, propose_if_fit);
 }

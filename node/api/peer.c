@@ -224,6 +224,7 @@ static void hear_hello(const struct request *r)
     if (c->level != 0) { /* Level 0: the caller runs no daemon; see node_fault(). */
         value_get_str(r->params, "version", TEXT_BYTES_MAX, &version);
         peers_learn_version(a->config.peers, c->node_id, version);
+        peers_learn_expiry(a->config.peers, c->node_id, r->params);
         exposure_on_hello(a->config.exposure, c->node_id);
     }
     if (value_get_str(r->params, "address", TEXT_BYTES_MAX, &address))
@@ -254,6 +255,9 @@ void serve_hello(const struct request *r)
     bool proved = !keyring_is_secured(a->config.keyring) || (is_stranger && has_key_of_its_id(r));
     uint32_t code = is_stranger ? ERROR_ACCESS_DENIED : hello_fault(r, &fault, &proved);
 
+    /* A member whose certificate the authority refuses has still proved its listed key. */
+    if (code == ERROR_ACCESS_DENIED && has_key_of_its_id(r) && r->caller->tls->distrust != NULL)
+        proved = true;
     if (code != 0 && !proved) {
         api_journal(r, JOURNAL_REFUSAL, fault);
         rpc_reply_error(r->rpc, code, fault);
@@ -275,7 +279,10 @@ void serve_hello(const struct request *r)
                  fault);
     marks_on_hello(a->config.marks, r->caller->node_id);
     msgpack_sink_init(&m, &result);
-    sink_map(&m.sink, fault != NULL ? 7 : 6);
+    uint64_t until_ms = peers_expiry(a->config.peers, a->config.self);
+    sink_map(&m.sink, 6U + (fault != NULL) + (until_ms != 0));
+    if (until_ms != 0)
+        sink_kv_uint(&m.sink, "certificate_until_ms", until_ms);
     sink_str(&m.sink, "keys");
     keyring_write_list(a->config.keyring, r->caller->tls, &m.sink);
     if (fault != NULL)

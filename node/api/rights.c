@@ -4,6 +4,7 @@
 
 #include "base/error.h"
 #include "consensus/consensus.h"
+#include "net/tls_own.h"
 #include "node/api/connection.h"
 #include "node/api/private.h"
 #include "node/keyring.h"
@@ -119,6 +120,20 @@ static uint32_t judge_stranger(const struct request *r, char fault[PARAMS_FAULT_
     return 0;
 }
 
+/* The state knows a caller whose certificate has lapsed only as a key that is not listed. */
+static uint32_t tell_lapse(const struct request *r, uint32_t code, char fault[PARAMS_FAULT_BYTES])
+{
+    const struct tls_peer *peer = r->caller->tls;
+
+    if (code == ERROR_ACCESS_DENIED && tls_peer_has_lapsed(peer) &&
+        cluster_user_with_key(state_of(r->api), &peer->key) == NULL)
+        snprintf(fault, PARAMS_FAULT_BYTES,
+                 "the authority does not vouch for the caller: %s. Ask the authority for a new "
+                 "certificate",
+                 peer->distrust);
+    return code;
+}
+
 uint32_t rights_judge(const struct request *r, char fault[PARAMS_FAULT_BYTES])
 {
     const struct caller *c = r->caller;
@@ -128,9 +143,9 @@ uint32_t rights_judge(const struct request *r, char fault[PARAMS_FAULT_BYTES])
     case RIGHT_NONE:
         break;
     case RIGHT_READ:
-        return rights_judge_access(r->api, &c->author, ACCESS_READ, fault);
+        return tell_lapse(r, rights_judge_access(r->api, &c->author, ACCESS_READ, fault), fault);
     case RIGHT_FULL:
-        return judge_full(r, fault);
+        return tell_lapse(r, judge_full(r, fault), fault);
     case RIGHT_LOCAL:
         if (c->author.kind != AUTHOR_ROOT)
             why = "run this on the machine of a node, as root or as the daemon's user: it works "

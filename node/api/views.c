@@ -142,6 +142,15 @@ static void view_refused(const struct view *v, const struct node *n, struct sink
     sink_kv_str(s, "refused", v->marks != NULL ? marks_refusal(v->marks, n->id, down_ms) : NULL);
 }
 
+static void view_expiry(uint64_t until_ms, struct sink *s)
+{
+    sink_str(s, "certificate_until_ms");
+    if (until_ms != 0)
+        sink_uint(s, until_ms);
+    else
+        sink_nil(s);
+}
+
 static void view_keys(const struct view *v, const struct node *n, struct sink *s)
 {
     const struct node_keys *listed = cluster_node_keys(v->cluster, n->id);
@@ -156,6 +165,7 @@ static void view_keys(const struct view *v, const struct node *n, struct sink *s
         sink_bool(s, tls);
     else
         sink_nil(s);
+    view_expiry(v->peers != NULL ? peers_expiry(v->peers, n->id) : 0, s);
 }
 
 void view_node(const struct view *v, const struct node *n, struct sink *s)
@@ -169,7 +179,7 @@ void view_node(const struct view *v, const struct node *n, struct sink *s)
         isolated += waits;
         in_turn += owned && g->rescue_at_ms != 0 && !waits;
     }
-    sink_map(s, 36 + POLICY_PAIRS);
+    sink_map(s, 37 + POLICY_PAIRS);
     sink_kv_uint(s, "id", n->id);
     sink_kv_str(s, "name", n->name);
     sink_kv_str(s, "address", n->address);
@@ -292,11 +302,7 @@ static void view_security(const struct view *v, struct sink *s)
     char text[300];
 
     sink_kv_bool(s, "secured", secured);
-    sink_str(s, "certificate_until_ms");
-    if (until_ms != 0)
-        sink_uint(s, until_ms);
-    else
-        sink_nil(s);
+    view_expiry(until_ms, s);
     sink_kv_str(s, "open_at",
                 !secured && reachable ? address_format(listen, text, sizeof text) : NULL);
 }

@@ -5,6 +5,7 @@ import subprocess
 
 import pytest
 from harness import Refused, wait_for
+from keyed import long
 from machines_here import SECRET, Site
 
 from faults.rpc import ask
@@ -134,3 +135,62 @@ def test_a_node_that_starts_without_a_quorum_says_that_it_is_secured():
         status = ["--json", "cluster", "status", "--stale"]
         wait_for(lambda: '"secured"' in s.on("n1", *status, status=None))
         assert '"secured": true' in s.on("n1", *status, status=None)
+
+
+@pytest.mark.parametrize("by_authority", [False, True], ids=["secret", "authority"])
+def test_a_late_founder_is_admitted_by_founders_that_have_restarted(by_authority):
+    with Site() as s:
+        certificate(s, "ca")
+        more = {n: tls_section(s, n) if by_authority else s.secret() for n in THREE}
+        for name in ("n1", "n2"):
+            s.found(name, THREE, more[name])
+        s.wait_until_up("n1", "n2")
+        for name in ("n1", "n2"):
+            wait_for((s.dir / name / "peers").exists)
+            s.kill(name)
+            s.start(name)
+        s.found("n3", THREE, more["n3"])
+        s.wait_until_up("n3")
+
+
+@long
+def test_founders_say_that_they_have_founded_two_clusters():
+    """n3 has never run when n2 loses its data, and n1 alone knows the first cluster."""
+    with Site() as s:
+        for name in ("n1", "n2"):
+            s.found(name, THREE, s.secret())
+        s.wait_until_up("n1", "n2")
+        s.on("n1", "group", "create", "first")
+        s.kill("n1")
+        s.kill("n2")
+        shutil.rmtree(s.dir / "n2")
+        s.start("n2")
+        s.found("n3", THREE, s.secret())
+        s.wait_until_up("n2", "n3")
+        s.start("n1")
+        s.wait_for_log("n1", "have founded two clusters")
+        assert "first" not in s.on("n3", "group", "list", "--stale")
+
+
+def test_a_node_joins_only_with_a_certificate_that_fits():
+    with Site() as s:
+        certificate(s, "ca")
+        s.found("n1", ["n1"], tls_section(s, "n1"))
+        s.wait_until_up("n1")
+        join = ["node", "join", s.token("n1", "node", "n2"), *s.place("n2")]
+        assert "add [tls]" in s.run(*join, status=1).stderr
+        assert not s.config("n2").exists()
+        s.run(*join, "--no-start")
+        file = s.config("n2").read_text()
+        certificate(s, "other")
+        fitting = tls_section(s, "n2")
+        for more, words in (("", "the cluster's authority does not vouch for this node"),
+                            (fitting.replace("ca.pem", "other.pem"), "this node's authority")):
+            s.config("n2").write_text(file + more)
+            s.start("n2")
+            s.wait_for_log("n2", words)
+            s.kill("n2")
+            assert [n["name"] for n in s.ask("n1", "node", "list")] == ["n1"]
+        s.config("n2").write_text(file + fitting)
+        s.start("n2")
+        s.wait_until_up("n2")

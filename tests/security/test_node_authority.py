@@ -35,6 +35,14 @@ def issue(folder, name, common_name=None, by="ca", new_key=True, more=()):
             "basicConstraints=CA:FALSE", *more)
 
 
+def expire(folder, name):
+    for args in (["req", "-new", "-key", f"{name}.key", "-subj", f"/O=Example/CN={name}", "-out",
+                  f"{name}.csr"],
+                 ["x509", "-req", "-in", f"{name}.csr", "-CA", "ca.pem", "-CAkey", "ca.key",
+                  "-days", "-1", "-out", f"{name}.pem"]):
+        subprocess.run(["openssl", *args], cwd=folder, check=True, capture_output=True)
+
+
 def equip(c):
     make_authority(c.dir, "ca")
     for n in c.names:
@@ -64,14 +72,16 @@ def test_founders_are_known_by_their_names_and_renew_their_certificates():
         issue(c.dir, "spare", common_name="n2", by="other", new_key=False)
         assert c.refuses("n1", "n2", Tls(c.dir / "spare.key", c.dir / "spare.pem")), "not vouched"
 
-        issue(c.dir, "n1", new_key=False)
+        assert "the certificate of n1 expires in 4" in c.cli("n2", "cluster", "status").stdout
+        issue(c.dir, "n1", new_key=False, more=["-days", "90"])
         assert "read the files" in c.cli("n2", "node", "rekey", "n1").stdout
         rpc = Rpc(("127.0.0.1", c.port("n1")), tls=Tls())
         shown = rpc.socket.getpeercert(binary_form=True)
         rpc.close()
         assert shown == ssl.PEM_cert_to_DER_cert((c.dir / "n1.pem").read_text())
 
-        assert "the certificate of n1 expires in 4" in c.cli("n1", "cluster", "status").stdout
+        wait_for(lambda: "the certificate of n1" not in c.cli("n2", "cluster", "status").stdout)
+        assert "the certificate of n2 expires in 4" in c.cli("n2", "cluster", "status").stdout
         issue(c.dir, "n2", more=["-addext", "extendedKeyUsage=serverAuth"])
         assert "lacks clientAuth" in c.cli("n1", "node", "rekey", "n2", check=False).stderr
         checked = subprocess.run([BIN / "holdfastd", "--check", "--config",
@@ -84,6 +94,14 @@ def test_founders_are_known_by_their_names_and_renew_their_certificates():
         c.wait_daemon("n3", not_pid=c.kill_daemon("n3"))
         wait_for(lambda: is_listed(c, "n2") and is_listed(c, "n3"))
         assert lives(c) == before
+
+        c.script("stop", "n3")
+        expire(c.dir, "n3")
+        (c.dir / "n3.key").chmod(0o644)
+        c.script("start", "n3", "--no-wait")
+        wait_for_log(c.dir / "n3/log", "will refuse this node, because of")
+        wait_for_log(c.dir / "n3/log", "every user may read the key")
+        wait_for(lambda: "has expired" in str(c.json("n1", "node", "show", "n3")["trouble"]))
 
 
 @long
@@ -130,6 +148,9 @@ def test_a_subject_gets_what_is_granted_to_it():
         assert entry in c.cli("n1", "events").stdout.splitlines()[-1]
         assert "does not list the key" in call("forged", "group.list")
         assert "has no access" in call("colleague", "group.list")
+        expire(c.dir, "colleague")
+        assert "has expired" in call("colleague", "group.list")
+        assert "has expired" in call("colleague", "group.create", name="h")
         c.cli("n1", "access", "deny", entry)
         follow(call("jo", "group.list"))  # The denial is lifted, and the grant has stayed.
         assert call("jo", "group.list") is None
