@@ -1,4 +1,4 @@
-/* What is wrong with a key whose certificate is from an authority. Any thread. */
+/* Finds the faults of a key whose certificate is from an authority. Any thread. */
 #ifndef HOLDFAST_NET_TLS_OWN_H
 #define HOLDFAST_NET_TLS_OWN_H
 

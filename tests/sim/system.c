@@ -286,6 +286,11 @@ uint32_t peer_ids_recall(struct config *config, char **ret_why)
     return 0;
 }
 
+uint32_t peer_ids_claimable(const struct config_peer *p)
+{
+    return p->id;
+}
+
 /* States are small, and time passes only where the simulation says so. */
 struct forked *forked_prepare(size_t size_max)
 {

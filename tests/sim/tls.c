@@ -139,6 +139,18 @@ char *tls_own_fault(const struct tls_key *k)
     return NULL;
 }
 
+char *tls_own_exposure(const char *path)
+{
+    (void)path;
+    return NULL;
+}
+
+bool tls_peer_has_lapsed(const struct tls_peer *peer)
+{
+    (void)peer;
+    return false;
+}
+
 uint64_t tls_own_until_ms(const struct tls_key *k)
 {
     (void)k;
