@@ -21,7 +21,7 @@ static const struct rpc_conn *serving;
 
 static const struct listing *listing_of(const struct key_id *key, uint32_t epoch)
 {
-    for (unsigned i = 0; i < listing_count; i++)
+    for (unsigned i = listing_count; i-- > 0;)
         if (listings[i].epoch == epoch && key_id_equal(&listings[i].key, key))
             return &listings[i];
     return NULL;
@@ -32,10 +32,14 @@ void oracle_note_keys(const struct cluster *c)
     if ((uint32_t)cluster_access_index(c) != cluster_index(c)) /* Without the epoch. */
         return;
     for (const struct node_keys *n = cluster_next_node_keys(c, NULL); n != NULL;
-         n = cluster_next_node_keys(c, n))
-        if (listing_of(&n->keys[0], cluster_epoch(c)) == NULL && listing_count < LISTINGS_MAX)
+         n = cluster_next_node_keys(c, n)) {
+        const struct listing *l = listing_of(&n->keys[0], cluster_epoch(c));
+
+        /* A guest that was evicted before it had its answer comes again with the same key. */
+        if ((l == NULL || l->node < n->node) && listing_count < LISTINGS_MAX)
             listings[listing_count++] =
                 (struct listing){n->keys[0], n->node, cluster_epoch(c), cluster_index(c)};
+    }
 }
 
 void oracle_forget_keys(void)
