@@ -467,6 +467,7 @@ void consensus_log_end(const struct consensus *c, struct consensus_end *ret)
     ret->term = end.term;
     ret->index = end.index;
     ret->committed = raft_commit_index(&c->raft);
+    ret->committed_term = log_term_at(&c->raft, ret->committed);
     ret->reached = raft_current_term((struct raft *)&c->raft);
 }
 

@@ -217,6 +217,7 @@ void consensus_measure(struct consensus *c);
 struct consensus_end {
     uint64_t term, index;
     uint64_t committed; /* Last entry known to be on a majority. */
+    uint64_t committed_term;
     uint64_t reached;   /* The node's present term: the last entry's, or later. */
 };
 void consensus_log_end(const struct consensus *c, struct consensus_end *ret);

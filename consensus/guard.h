@@ -139,6 +139,9 @@
  *    checkContactQuorum), and from then on sends it entries only with heartbeats. So an idle
  *    cluster commits up to a heartbeat late, and renewals of leases miss their pulses. Therefore
  *    each tick sends heartbeats to all.
+ * 31. A leader's entry can contradict a committed one if voters have forgotten. libraft then frees
+ *    the message's entries twice (legacy.c, recvCb), or goes on as if nothing had happened. The
+ *    guard ends the process, and says why.
  *
  * Loop thread only. */
 #ifndef HOLDFAST_CONSENSUS_GUARD_H

@@ -108,6 +108,28 @@ static void skip_compacted(struct guard *g, const struct raft *r, struct raft_me
     *message = rest;
 }
 
+static bool contradicts(const struct raft *r, raft_index index, raft_term term)
+{
+    raft_term own = index <= r->commit_index ? log_term_at(r, index) : 0;
+
+    return own != 0 && own != term;
+}
+
+/* End the process if the leader has another entry than a committed one: see guard.h, 31. */
+static void check_committed(struct guard *g, const struct raft *r,
+                            const struct raft_append_entries *a)
+{
+    bool differs = contradicts(r, a->prev_log_index, a->prev_log_term);
+
+    for (unsigned i = 0; !differs && i < a->n_entries; i++)
+        differs = contradicts(r, a->prev_log_index + 1 + i, a->entries[i].term);
+    if (differs && a->term >= r->current_term)
+        g->fatal("the leader's log lacks changes that this node knows to be committed, as after "
+                 "the disk of a voter was set back: stopping. Check the last changes; if this node "
+                 "does not come up again, bring it back with `holdfast node join --replace`",
+                 g->data);
+}
+
 /* Split a message before each change of the configuration, and give raft the parts in order: see
  * guard.h, 5. */
 static void recv_entries(struct guard *g, struct raft_io *io, struct raft_message *message)
@@ -115,6 +137,7 @@ static void recv_entries(struct guard *g, struct raft_io *io, struct raft_messag
     unsigned first;
 
     skip_compacted(g, io->data, message);
+    check_committed(g, io->data, &message->append_entries);
     while ((first = change_behind_first(&message->append_entries)) != 0) {
         struct raft_append_entries *a = &message->append_entries;
         struct raft_message rest = *message;

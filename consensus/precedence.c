@@ -11,6 +11,17 @@ struct log_end log_end_of(const struct raft *raft)
                             .index = raft_last_index((struct raft *)raft)};
 }
 
+raft_term log_term_at(const struct raft *raft, raft_index index)
+{
+    const struct raft_trail *t = &raft->trail;
+
+    /* Each record has the last entry of one term. */
+    for (unsigned i = t->front; index > t->offset && i != t->back; i = (i + 1) % t->size)
+        if (index <= t->records[i].index)
+            return t->records[i].term;
+    return index == t->snapshot.index ? t->snapshot.term : 0;
+}
+
 static bool is_shorter(const struct log_end *a, const struct log_end *b)
 {
     return a->term < b->term || (a->term == b->term && a->index < b->index);

@@ -24,6 +24,8 @@ struct log_end {
 };
 
 struct log_end log_end_of(const struct raft *raft);
+/* Get the term of an entry; 0 if the log does not have it, or no longer. */
+raft_term log_term_at(const struct raft *raft, raft_index index);
 
 /* Return whether this server must not stand for election, because its log is shorter than
  * `longest`, the longest log of the others. */

@@ -179,6 +179,8 @@ static bool take_answer(struct other *o, uint32_t code, const struct value *resu
     }
     value_get_uint(result, "log_term", &o->log_term);
     value_get_uint(result, "log_index", &o->log_index);
+    value_get_uint(result, "committed_term", &o->committed.term);
+    value_get_uint(result, "committed_index", &o->committed.index);
     return true;
 }
 
@@ -342,6 +344,15 @@ static struct reach longest_log(const struct marks *m, bool only_connected)
     return longest;
 }
 
+/* Raise `longest` to what any other node has told to be committed. A stand-by cannot lead, but it
+ * shows that a voter that is away has those entries. */
+static void raise_to_committed(const struct marks *m, struct reach *longest)
+{
+    for (unsigned i = 0; i < m->other_count; i++)
+        if (reach_is_less(longest, &m->others[i].committed))
+            *longest = m->others[i].committed;
+}
+
 /* Return whether this node's log is shorter than m->owed, the longest log of the others.
  * `*ret_last` gets the index of its last entry. */
 static bool is_behind(const struct marks *m, uint64_t *ret_last)
@@ -503,8 +514,10 @@ static void let_longest_lead(struct marks *m, uint64_t now)
 {
     struct reach longest = {0};
 
-    if (now - m->released_ms < PRECEDENCE_MS)
+    if (now - m->released_ms < PRECEDENCE_MS) {
         longest = longest_log(m, true);
+        raise_to_committed(m, &longest);
+    }
     if (reach_is_less(&longest, &m->owed))
         longest = m->owed;
     consensus_let_lead(m->consensus, longest.term, longest.index);

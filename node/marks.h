@@ -9,7 +9,8 @@
  *
  *   peer.mark {stage: "ask", disk, count, token, term, index, conf, process}
  *   peer.mark {stage: "keep", disk, count, token, conf, address, your_disk, your_count, your_token}
- *                 -> {refused} or {log_term, log_index, conf, servers: [{id, address, voter}]}
+ *                 -> {refused} or {log_term, log_index, committed_term, committed_index, conf,
+ *                                  servers: [{id, address, voter}]}
  *                    and, of "keep", {your_term, your_index}
  *   peer.mark {stage: "who"}                                 -> {process}, at once
  *   peer.reached {term, index}                               notification, after the first two

@@ -103,13 +103,15 @@ static void answer(const struct marks *m, struct rpc_request *r, bool with_serve
     msgpack_sink_init(&s, &result);
     sink_map(&s.sink, refused != NULL
                           ? 1
-                          : has_log * 2U + (has_log && with_servers) * 2U + (known != NULL) * 2U);
+                          : has_log * 4U + (has_log && with_servers) * 2U + (known != NULL) * 2U);
     if (refused != NULL)
         sink_kv_str(&s.sink, "refused", refused);
     if (has_log) {
         consensus_log_end(m->consensus, &end);
         sink_kv_uint(&s.sink, "log_term", end.term);
         sink_kv_uint(&s.sink, "log_index", end.index);
+        sink_kv_uint(&s.sink, "committed_term", end.committed_term);
+        sink_kv_uint(&s.sink, "committed_index", end.committed);
     }
     if (known != NULL) {
         sink_kv_uint(&s.sink, "your_term", known->reach.term);

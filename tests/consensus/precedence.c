@@ -68,3 +68,17 @@ Test(precedence, who_stood_for_election_before_it_heard_of_it_does_not_win)
     raft.state = RAFT_LEADER;
     cr_expect(precedence_admits(&longest, &raft, &vote));
 }
+
+Test(precedence, the_term_of_an_entry_is_found_in_a_ring_that_has_wrapped)
+{
+    struct raft raft = server_with(2, 10);
+    __typeof__(*raft.trail.records) records[3] = {{.index = 15, .term = 5}, {0}, {12, 3}};
+    static const raft_term terms[] = {0, 2, 3, 3, 5, 5, 5, 0}; /* From entry 9 on. */
+
+    raft.trail.records = records;
+    raft.trail.size = 3;
+    raft.trail.front = 2;
+    raft.trail.back = 1;
+    for (unsigned i = 0; i < sizeof terms / sizeof terms[0]; i++)
+        cr_expect_eq(log_term_at(&raft, 9 + i), terms[i], "entry %u", 9 + i);
+}
