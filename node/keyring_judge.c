@@ -204,7 +204,8 @@ const char *keyring_refuse(struct keyring *k, uint32_t id, const struct tls_peer
                    id, peer->distrust);
     uint32_t holder = keyring_node_of(k, &peer->key);
     if ((e != NULL && key_entry_has(e, &peer->key)) ||
-        (id != 0 && vouched_node_of(k, &peer->key) == id) || take_vouchers(k, id, &peer->key, vouchers))
+        (id != 0 && vouched_node_of(k, &peer->key) == id) ||
+        take_vouchers(k, id, &peer->key, vouchers))
         return NULL;
     if (holder != 0)
         return say(k, "the key %s is that of node %u, not of node %u: look at the addresses",

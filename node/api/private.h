@@ -45,7 +45,7 @@ struct api {
     struct lists lists;
     struct rpc_gate *gate;
     struct work_queue histories, outputs; /* Calls of past.c and of resource_logs.c. */
-    struct canvass *canvasses; /* Under way, or waiting for one that is (canvass.c). */
+    struct canvass *canvasses;            /* Under way, or waiting for one that is (canvass.c). */
     struct journal *journal;
     struct seen seen;
     struct second_look second_look;
