@@ -1,4 +1,4 @@
-/* What a leader has heard from the servers of the raft configuration: when each one answered last,
+/* A leader's table of the servers of the raft configuration: when each one answered last,
  * and how far its log reached then. Pure; all times are boot times. */
 #ifndef HOLDFAST_NODE_FOLLOWERS_H
 #define HOLDFAST_NODE_FOLLOWERS_H
