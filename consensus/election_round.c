@@ -24,6 +24,24 @@ static void stand_at_once(struct raft *raft)
     raft->election_timer_start -= ms < raft->election_timer_start ? ms : raft->election_timer_start;
 }
 
+/* Shorten a follower's time-out while its leader is new. `election_timer_start` is when the leader
+ * was last heard. */
+static void watch_new_leader(struct election_round *r, struct raft *raft)
+{
+    unsigned t = raft->election_timeout;
+    unsigned *timeout = &raft->follower_state.randomized_election_timeout;
+
+    if (r->met_term != raft->current_term) {
+        r->met_term = raft->current_term;
+        r->met_ms = raft->election_timer_start;
+        r->usual_ms = *timeout;
+        *timeout = within(t, t + t / 8);
+    } else if (r->usual_ms != 0 && raft->election_timer_start >= r->met_ms + t) {
+        *timeout = r->usual_ms;
+        r->usual_ms = 0;
+    }
+}
+
 void election_round_on_turn(struct election_round *r, struct raft *raft)
 {
     unsigned t = raft->election_timeout;
@@ -31,6 +49,8 @@ void election_round_on_turn(struct election_round *r, struct raft *raft)
 
     if (raft->state == RAFT_FOLLOWER && r->led_term != 0 && r->led_term == raft->current_term)
         stand_at_once(raft);
+    if (raft->state == RAFT_FOLLOWER && raft->follower_state.current_leader.id != 0)
+        watch_new_leader(r, raft);
     r->led_term = raft->state == RAFT_LEADER ? raft->current_term : 0;
     if (raft->state != RAFT_CANDIDATE) {
         r->candidate = false;

@@ -13,7 +13,10 @@
  *   often costs messages only, and a server that still hears a leader goes on refusing;
  * - the first real round, in which two candidates may have taken each other's votes, to T/4 ..
  *   3T/4. Later rounds keep libraft's own time-out, since writing a vote to the disk may take
- * longer than the short one.
+ *   longer than the short one.
+ *
+ * A leader that fails right after its election has renewed no lease, and another 2T would be too
+ * long. So a follower waits only T .. 9T/8 for a leader until it has heard that leader for T.
  *
  * A leader that has heard no majority for T steps down, and then asks for pre-votes at once. Its
  * last heartbeats may still be on their way, since TCP repeats them. These heartbeats make the
@@ -35,6 +38,10 @@ struct election_round {
     raft_term led_term; /* Term that this node led at the end of the last turn; 0: it did not. */
     bool candidate;     /* This node was a candidate at the end of the last turn. */
     bool voted;         /* A real round of this election has been shortened. */
+
+    raft_term met_term; /* The last term whose leader this node has followed, */
+    raft_time met_ms;   /* and when it first heard that leader. */
+    unsigned usual_ms;  /* libraft's time-out, while the short one replaces it; otherwise 0. */
 };
 
 /* Call it at the end of every turn of the loop, before anything waits for a timer. */

@@ -17,7 +17,10 @@ ELECTIONS = int(os.environ.get("HOLDFAST_TEST_ELECTIONS", "12"))
 # The lease of `fast` outlasts elections of 150 ms only if each of them succeeds on time.
 # Sanitizers are too slow for that, and so is a machine on which other tests run: the full run
 # has it to itself.
-PROFILES = ("default", "fast") if MODE == "release" and ELECTIONS > 12 else ("default",)
+FULL_RUN = MODE == "release" and ELECTIONS > 12
+PROFILES = ("default", "fast") if FULL_RUN else ("default",)
+# Only the full run holds the profiles to their own leases, for the same reason.
+LEASE_MS = None if FULL_RUN else ROOMY_LEASE_MS or 2500
 
 
 class Watch:
@@ -121,7 +124,7 @@ def load(stop_event, cluster, counts):
 
 @pytest.mark.parametrize("profile", PROFILES)
 def test_elections_in_a_row_cost_no_healthy_node_its_lease(profile):
-    with Cluster(profile=profile, lease_ms=ROOMY_LEASE_MS) as c:
+    with Cluster(profile=profile, lease_ms=LEASE_MS) as c:
         client = Client(c)
         assert client.change("group.create", name="g") == 0
         assert client.change("resource.create", name="r", group="g", type="dummy") == 0

@@ -100,3 +100,34 @@ Test(election_round, a_leader_that_hears_of_a_later_term_waits)
 {
     cr_expect_eq(stands_after_leading(5000, 6), 5000 + UNTOUCHED);
 }
+
+/* A follower hears the leader of `term` at `at_ms`. Returns how long it waits for the next word. */
+static unsigned waits_after(struct election_round *r, struct raft *raft, raft_term term,
+                            raft_time at_ms)
+{
+    if (raft->current_term != term)
+        raft->follower_state.randomized_election_timeout = UNTOUCHED;
+    raft->state = RAFT_FOLLOWER;
+    raft->election_timeout = T;
+    raft->current_term = term;
+    raft->follower_state.current_leader.id = 2;
+    raft->election_timer_start = at_ms;
+    election_round_on_turn(r, raft);
+    return raft->follower_state.randomized_election_timeout;
+}
+
+Test(election_round, a_follower_waits_less_for_each_leader_while_it_is_new)
+{
+    struct raft raft = {0};
+    struct election_round r = {0};
+
+    for (raft_term term = 1; term < 100; term++) {
+        raft_time met_ms = term * 1000;
+        unsigned first = waits_after(&r, &raft, term, met_ms);
+
+        cr_assert(first >= T && first <= T + T / 8, "%u ms", first);
+        cr_assert_eq(waits_after(&r, &raft, term, met_ms + T - 1), first);
+        cr_assert_eq(waits_after(&r, &raft, term, met_ms + T), UNTOUCHED);
+        cr_assert_eq(waits_after(&r, &raft, term, met_ms + T + 1), UNTOUCHED);
+    }
+}
