@@ -211,6 +211,8 @@ void rpc_gate_entered(struct rpc_conn *c)
 
 void rpc_gate_leave(struct rpc_conn *c)
 {
+    if (c->seat.gate != NULL)
+        c->seat.gate->ended_lately++;
     share_leave(c);
     c->seat.gate = NULL;
 }

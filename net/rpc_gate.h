@@ -63,7 +63,8 @@ struct rpc_gate_config {
     /* Called, instead of logging, when `c` is closed for a fault or a limit. `topic` is one of a
      * few literals, for counting. */
     void (*dropped)(struct rpc_conn *c, const char *topic, const char *reason, void *data);
-    /* Called when the connections hold megabytes less than they did a moment ago. May be NULL. */
+    /* Called when the connections hold megabytes less than they did a moment ago, and when
+     * hundreds have come and gone. May be NULL. */
     void (*relieved)(void *data);
     void *data;
 };

@@ -9,6 +9,10 @@ enum {
     CONNECTION_BYTES = 1500,
     SESSION_BYTES = 32 << 10,
     RELIEF_BYTES = 2 << 20,
+    /* The buffers of connections that follow one another touch ever new pages of a heap with holes.
+     * So many are a crowd, which has gone when a sweep finds no more than so few ended. */
+    RELIEF_ENDED = 256,
+    CALM_ENDED_MAX = 8,
     SWEEP_MS_MAX = 1000,
 };
 
@@ -224,14 +228,21 @@ static void conn_age(struct rpc_conn *c, unsigned ms)
 static void gate_note_relief(struct rpc_gate *g)
 {
     size_t bytes = (size_t)gate_conn_count(g) * CONNECTION_BYTES;
+    bool has_shrunk, has_calmed;
 
     for (unsigned i = 0; i < LANE_COUNT; i++)
         bytes += g->lanes[i].held_bytes;
     if (bytes > g->peak_bytes)
         g->peak_bytes = bytes;
-    if (g->peak_bytes < RELIEF_BYTES || bytes > g->peak_bytes / 8)
+    g->ended += g->ended_lately;
+    has_shrunk = g->peak_bytes >= RELIEF_BYTES && bytes <= g->peak_bytes / 8;
+    has_calmed = g->ended >= RELIEF_ENDED && g->ended_lately <= CALM_ENDED_MAX;
+    g->ended_lately = 0;
+    if (!has_shrunk && !has_calmed)
         return;
     g->peak_bytes = bytes;
+    if (has_calmed)
+        g->ended = 0;
     if (g->config.relieved != NULL)
         g->config.relieved(g->config.data);
 }
@@ -245,7 +256,7 @@ static void on_sweep(uv_timer_t *timer)
         for (struct rpc_share *s = g->lanes[i].shares; s != NULL; s = s->hh.next)
             for (struct rpc_conn *c = s->conns; c != NULL; c = c->seat.next)
                 conn_age(c, ms);
-    if (gate_conn_count(g) == 0)
+    if (gate_conn_count(g) == 0 && g->ended_lately == 0)
         uv_timer_stop(timer);
     gate_note_relief(g);
 }

@@ -53,7 +53,7 @@ struct rpc_gate {
     uv_idle_t idle; /* Idle and check run only while a connection can be served. */
     uv_check_t check;
     uv_timer_t pause; /* Runs while strangers wait for credit, or a crowd rests. */
-    uv_timer_t sweep; /* Runs while there are connections. */
+    uv_timer_t sweep; /* Runs while there are connections, and once more. */
     unsigned handles_open;
     bool closing;
 
@@ -66,6 +66,8 @@ struct rpc_gate {
     uint64_t modest_until_ns;
 
     size_t peak_bytes; /* The most that connections have held since relieved() was last called. */
+    unsigned ended;    /* Connections that have ended since then, */
+    unsigned ended_lately;                           /* and since the last sweep. */
     char peer_hosts[PEER_HOSTS_MAX][HOST_BYTES_MAX]; /* A ring. */
     unsigned peer_host_next;
 };

@@ -28,7 +28,7 @@ static struct world w;
 static struct rpc_gate *gate;
 static struct rpc_gate_limits limits;
 static struct caller callers[CALLERS_MAX];
-static unsigned caller_count, accepted, served, deferred_done;
+static unsigned caller_count, accepted, served, deferred_done, reliefs;
 
 static void spin(uint64_t us)
 {
@@ -100,6 +100,12 @@ static void dropped(struct rpc_conn *c, const char *topic, const char *reason, v
     ((struct caller *)rpc_conn_user(c))->dropped = topic;
 }
 
+static void relieved(void *data)
+{
+    (void)data;
+    reliefs++;
+}
+
 static void setup(void)
 {
     world_setup(&w);
@@ -130,7 +136,8 @@ static void serve(void)
                                                    .limits = limits,
                                                    .peer_methods = peer_methods,
                                                    .judge = judge,
-                                                   .dropped = dropped});
+                                                   .dropped = dropped,
+                                                   .relieved = relieved});
     cr_assert_eq(rpc_server_open(&w.loop, &a, 0, NULL, &handlers, on_accepted, NULL, &w.server), 0);
     rpc_server_set_gate(w.server, gate);
 }
@@ -465,6 +472,19 @@ Test(rpc_gate, the_connection_that_holds_most_memory_is_closed)
     RUN_UNTIL(&w, large->conn == NULL);
     cr_assert_str_eq(large->dropped, "memory");
     cr_assert_null(small->dropped);
+}
+
+Test(rpc_gate, memory_is_given_back_after_many_connections_that_followed_one_another)
+{
+    serve();
+    for (unsigned i = 0; i < 300; i++) {
+        struct caller *c = known(RPC_RANK_CLIENT, "a");
+
+        close(c->fd);
+        RUN_UNTIL(&w, c->conn == NULL);
+        caller_count = accepted = 0;
+    }
+    RUN_UNTIL(&w, reliefs > 0);
 }
 
 /* ------------------------------------------------------------------- times */
