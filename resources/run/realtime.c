@@ -42,12 +42,27 @@ static int lock_memory(void)
 }
 
 /* Give `pid` the lowest real-time priority: it must run before ordinary processes, not before other
- * real-time ones. */
+ * real-time ones. Returns 0 or an errno.
+ *
+ * A kernel with real-time group scheduling refuses that in containers, even with CAP_SYS_NICE. The
+ * highest ordinary priority still puts `pid` before the services of its container. */
 static int give_priority(pid_t pid)
 {
-    struct sched_param param = {.sched_priority = sched_get_priority_min(SCHED_RR)};
+    const struct sched_param lowest = {.sched_priority = sched_get_priority_min(SCHED_RR)};
+    const struct sched_param none = {0};
+    int refusal;
 
-    return sched_setscheduler(pid, SCHED_RR | SCHED_RESET_ON_FORK, &param) == 0 ? 0 : errno;
+    if (sched_setscheduler(pid, SCHED_RR | SCHED_RESET_ON_FORK, &lowest) == 0)
+        return 0;
+    refusal = errno;
+    if (setpriority(PRIO_PROCESS, (id_t)pid, PRIO_MIN) == 0)
+        sched_setscheduler(pid, SCHED_OTHER | SCHED_RESET_ON_FORK, &none);
+    return refusal;
+}
+
+static bool has_highest_ordinary_priority(void)
+{
+    return getpriority(PRIO_PROCESS, 0) == PRIO_MIN;
 }
 
 /* Divide the CPUs if there are at least two. If there are more than a cpu_set_t holds, the call
@@ -92,6 +107,8 @@ void realtime_end(void)
     const struct sched_param none = {0};
 
     sched_setscheduler(0, SCHED_OTHER, &none);
+    if (has_highest_ordinary_priority())
+        setpriority(PRIO_PROCESS, 0, 0);
 }
 
 void realtime_hasten(pid_t pid)
@@ -116,6 +133,14 @@ void realtime_enter(void)
                      all_cpus_count / 2, all_cpus_count);
         else
             log_info("monitor", "memory locked, real-time priority");
+        return;
+    }
+    if (memory == 0 && has_highest_ordinary_priority()) {
+        log_warn("monitor",
+                 "memory locked, nice %d, but no real-time priority (%s): on a busy machine, the "
+                 "monitor may end services too late when the lease ends; give its cgroup "
+                 "real-time runtime (docker --cpu-rt-runtime)",
+                 PRIO_MIN, strerror(priority));
         return;
     }
     log_warn("monitor",

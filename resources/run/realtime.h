@@ -1,6 +1,7 @@
 /* Keeps the monitor and its guardians able to act in time when the lease ends: the monitor's memory
  * is locked, so that none of it has to be read back from a disk that hangs, and real-time priority
- * lets it run before others on a busy machine.
+ * lets it run before others on a busy machine. Where only that priority is refused, the highest
+ * ordinary one takes its place.
  *
  * Priority does not help a process on a CPU that a hypervisor has taken away for a moment: the
  * kernel does not notice this, and the service may keep running on another CPU. Therefore, with
