@@ -1,12 +1,25 @@
 #include "consensus/heap.h"
 
+#include <pthread.h>
 #include <raft.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/mman.h>
 
 #include "base/memory.h"
+#include "consensus/small_pool.h"
 
 enum { HUGE_PAGE_BYTES = 2 << 20 };
+
+/* libraft has one heap for the whole process, so there is one pool. */
+static struct small_pool pool;
+static pthread_mutex_t pool_lock = PTHREAD_MUTEX_INITIALIZER;
+
+#ifdef __SANITIZE_ADDRESS__
+static const bool use_pool = false; /* The sanitizer watches only the blocks of malloc(). */
+#else
+static const bool use_pool = true;
+#endif
 
 static __thread struct {
     void **blocks;
@@ -32,8 +45,26 @@ static void *allocate(size_t alignment, size_t size)
 
 static void *bounded_malloc(void *data, size_t size)
 {
+    void *p = NULL;
+
     (void)data;
-    return allocate(_Alignof(max_align_t), size);
+    if (use_pool) {
+        pthread_mutex_lock(&pool_lock);
+        p = small_pool_take(&pool, size);
+        pthread_mutex_unlock(&pool_lock);
+    }
+    return p != NULL ? p : allocate(_Alignof(max_align_t), size);
+}
+
+static void release(void *p)
+{
+    if (small_pool_size(&pool, p) == 0) {
+        free(p);
+        return;
+    }
+    pthread_mutex_lock(&pool_lock);
+    small_pool_give(&pool, p);
+    pthread_mutex_unlock(&pool_lock);
 }
 
 static void keep(void *p)
@@ -51,7 +82,7 @@ static void free_or_keep(void *data, void *p)
     if (kept.gathering && p != NULL)
         keep(p);
     else
-        free(p);
+        release(p);
 }
 
 static void *bounded_calloc(void *data, size_t count, size_t size)
@@ -64,8 +95,17 @@ static void *bounded_calloc(void *data, size_t count, size_t size)
 
 static void *bounded_realloc(void *data, void *p, size_t size)
 {
-    (void)data;
-    return size <= HEAP_BYTES_MAX ? realloc(p, size) : NULL;
+    size_t pooled_bytes = small_pool_size(&pool, p);
+    void *moved;
+
+    if (pooled_bytes == 0)
+        return size <= HEAP_BYTES_MAX ? realloc(p, size) : NULL;
+    moved = bounded_malloc(data, size);
+    if (moved != NULL) {
+        memcpy(moved, p, size < pooled_bytes ? size : pooled_bytes);
+        release(p);
+    }
+    return moved;
 }
 
 static void *bounded_aligned_alloc(void *data, size_t alignment, size_t size)
@@ -78,7 +118,7 @@ static void aligned_free(void *data, size_t alignment, void *p)
 {
     (void)data;
     (void)alignment;
-    free(p);
+    release(p);
 }
 
 void heap_bound(void)
@@ -103,7 +143,7 @@ void heap_gather(bool gathering)
 bool heap_sweep(size_t count)
 {
     for (; count > 0 && kept.count > 0; count--)
-        free(kept.blocks[--kept.count]);
+        release(kept.blocks[--kept.count]);
     if (kept.count > 0)
         return false;
     free(kept.blocks);

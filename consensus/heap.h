@@ -2,7 +2,10 @@
  *
  * libraft reads the length of a message's header and payload from the wire and allocates it without
  * a limit (uv_recv.c, uvServerAllocCb). Only the allocator can set a limit from outside: a single
- * allocation above HEAP_BYTES_MAX fails, libraft drops the connection, and goes on. */
+ * allocation above HEAP_BYTES_MAX fails, libraft drops the connection, and goes on.
+ *
+ * Small blocks come from a pool (small_pool.h). So only raft_free() may free what raft_malloc()
+ * has given, never free(). */
 #ifndef HOLDFAST_CONSENSUS_HEAP_H
 #define HOLDFAST_CONSENSUS_HEAP_H
 
