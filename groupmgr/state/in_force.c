@@ -65,7 +65,7 @@ void in_force_keep(const struct cluster *c, struct resource_record *r,
     for (unsigned i = 0; i < list->count; i++) {
         const char *name = list->items[i].name;
 
-        if (resource_property_waits(c, name) && find(&r->resource, name) == NULL) {
+        if (resource_property_waits(c, &r->resource, name) && find(&r->resource, name) == NULL) {
             struct property now = value_now(c, &r->resource, name);
             in_force_add(&r->resource, &now);
         }

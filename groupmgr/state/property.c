@@ -165,20 +165,36 @@ static void private_set(struct resource_record *r, const struct property *p)
     }
 }
 
-/* Return whether a new value waits for the next online. A handler gets the settings when its
- * resource comes online. When the resource stops, the handler gets only StopTimeout again. */
-static bool waits_for_online(const struct cluster *c, const struct common *common, const char *name)
+/* Return whether the handler of `r` reads the property `name` anew when `r` stops. */
+static bool counts_at_stop(const struct resource *r, const char *name)
+{
+    static const char *const of_guests[] = {"OfflineAction", "StatePath",        "LiveMigration",
+                                            "MigrationUri",  "MigrationDataUri", "TransferTimeout"};
+
+    if (name_equal(name, "StopTimeout"))
+        return true;
+    if (strcmp(r->type, "Virtual Machine") != 0)
+        return false;
+    for (size_t i = 0; i < sizeof of_guests / sizeof of_guests[0]; i++)
+        if (name_equal(name, of_guests[i]))
+            return true;
+    return false;
+}
+
+/* Return whether a new value waits for the next online, when the handler gets the settings. */
+static bool waits_for_online(const struct cluster *c, const struct resource *r,
+                             const struct common *common, const char *name)
 {
     enum { SINCE_LEVEL = 3 }; /* At lower levels, every private property waits. */
 
     if (common != NULL)
         return common->for_handler;
-    return c->level < SINCE_LEVEL || !name_equal(name, "StopTimeout");
+    return c->level < SINCE_LEVEL || !counts_at_stop(r, name);
 }
 
-bool resource_property_waits(const struct cluster *c, const char *name)
+bool resource_property_waits(const struct cluster *c, const struct resource *r, const char *name)
 {
-    return waits_for_online(c, common_find(OBJECT_RESOURCE, name, c->level), name);
+    return waits_for_online(c, r, common_find(OBJECT_RESOURCE, name, c->level), name);
 }
 
 bool resource_properties_set(const struct cluster *c, struct resource_record *r,
@@ -190,7 +206,7 @@ bool resource_properties_set(const struct cluster *c, struct resource_record *r,
         const struct property *p = &list->items[i];
         const struct common *common = common_find(OBJECT_RESOURCE, p->name, c->level);
 
-        for_handler |= waits_for_online(c, common, p->name);
+        for_handler |= waits_for_online(c, &r->resource, common, p->name);
         if (common != NULL)
             common_set(common, &r->resource, p);
         else
