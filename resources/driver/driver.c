@@ -23,6 +23,7 @@ enum { RESERVE_PARTS = 10, RESERVE_MS_MAX = 1000 }; /* See driver_stop_ms(). */
 
 /* A process is the driver of one resource, so these are the state of the process. */
 static struct driver_message answer;
+static bool answer_is_for_log;
 static struct pollfd watched[1 + WATCHED_MAX]; /* The first is the link to the monitor. */
 static unsigned watched_count = 1;
 static uint64_t wake_ms; /* 0: none. */
@@ -62,6 +63,11 @@ enum driver_outcome driver_say(enum driver_outcome outcome, uint32_t code, const
     va_end(arguments);
     answer.code = code;
     return outcome;
+}
+
+void driver_log_answer(void)
+{
+    answer_is_for_log = true;
 }
 
 void driver_say_more(const char *format, ...)
@@ -123,8 +129,9 @@ void driver_log(const char *format, ...)
 static void finish(struct driver *d, enum driver_news news, enum driver_outcome outcome)
 {
     tell(news, outcome, answer.code, answer.text);
-    if (outcome != DRIVER_DONE)
+    if (outcome != DRIVER_DONE || (answer_is_for_log && answer.text[0] != '\0'))
         driver_log("%s", answer.text);
+    answer_is_for_log = false;
     arena_release(&d->call);
 }
 

@@ -75,6 +75,8 @@ int driver_main(int argc, char **argv, const struct driver_ops *ops);
 enum driver_outcome driver_say(enum driver_outcome outcome, uint32_t code, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
 #define driver_fail(code, ...) driver_say(DRIVER_FAILED, code, __VA_ARGS__)
+/* Have the text of the answer written to the resource's log, as that of a failure always is. */
+void driver_log_answer(void);
 /* Append to the text of the answer. */
 void driver_say_more(const char *format, ...) __attribute__((format(printf, 1, 2)));
 

@@ -156,6 +156,7 @@ def test_a_saved_guest_goes_on_elsewhere_but_never_from_an_old_state(nodes, vm):
     vm.move(nodes[1])
     vm.online()
     assert vm.places() == ["n2"] and vm.boots() == 1 and vm.states() == []
+    wait_for(lambda: "resumed" in vm.n1.holdfast("resource", "logs", vm.name), "its log tells")
     vm.offline("turn-off")
     saved.write_bytes(old)  # As a former owner would that was frozen just before its rename.
     vm.file("*.ran").with_suffix(".saving").write_bytes(old)  # Whole, but never committed.

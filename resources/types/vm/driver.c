@@ -118,6 +118,7 @@ static enum driver_outcome vm_online(struct driver *d)
     struct guest *g = guest_of(d);
     enum driver_outcome outcome = guest_start(g);
 
+    driver_log_answer();
     guest_end_call(g);
     return outcome;
 }
@@ -127,6 +128,7 @@ static enum driver_outcome vm_offline(struct driver *d)
     struct guest *g = guest_of(d);
     enum driver_outcome outcome = guest_stop(g);
 
+    driver_log_answer();
     guest_end_call(g);
     return outcome;
 }
