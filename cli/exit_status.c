@@ -98,6 +98,8 @@ static const char *advice_if_refused(struct cli *cli, const struct call_outcome 
             return ""; /* The message has the remedy. */
         if (c->run == run_group_cancel || c->run == run_operation_cancel)
             return "holdfast operation list";
+        if (c->run == run_resource_owners && strstr(o->message, " runs on ") != NULL)
+            return "first move its group to another node: holdfast group move GROUP";
         return c->operand == WORD_NODE ? arena_printf(a, "holdfast why %s", cli->operand) : NULL;
     case ERROR_CANT_EVICT_ACTIVE_NODE:
         /* A node that is down cannot be drained. */

@@ -74,6 +74,11 @@ const char *habit_of_property(const char *word)
         {"migration-threshold", "; a resource's RestartThreshold counts the restarts before its "
                                 "group moves, so it is one less"},
         {"resource-stickiness", "; a group stays where it is, unless it has AutoFailbackType=on"},
+        {"maintenance-mode", "; there is none for the whole cluster, but `holdfast resource "
+                             "maintenance RESOURCE on`"},
+        {"stonith-enabled", "; the cluster's FencingRequired makes failovers wait for fencing"},
+        {"target-role",
+         "; `holdfast group online` and `holdfast group offline` say what is wanted"},
     };
 
     for (size_t i = 0; i < sizeof attributes / sizeof attributes[0]; i++)
@@ -86,6 +91,8 @@ const char *habit_of_type(struct arena *a, const char *word)
 {
     static const char *const classes[] = {"lsb:", "service:"};
 
+    if (strncmp(word, "stonith:", strlen("stonith:")) == 0)
+        return "; fence devices are no resources: see `holdfast fence create --help`";
     for (size_t i = 0; i < sizeof classes / sizeof classes[0]; i++) {
         size_t len = strlen(classes[i]);
 

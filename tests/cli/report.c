@@ -117,7 +117,7 @@ Test(report, what_a_node_says_is_put_behind_what_the_code_means)
 Test(report, the_advice_fits_the_command)
 {
     struct {
-        const char *refusal[2], *words[5], *advice;
+        const char *refusal[2], *words[6], *advice;
     } cases[] = {
         {{"5925"}, {"group", "offline", "g"}, "status --stale` names the missing nodes\n"},
         {{"5925"}, {"group", "list"}, "`--stale` shows what this node last knew\n"},
@@ -127,6 +127,7 @@ Test(report, the_advice_fits_the_command)
         {{"5023"}, {"group", "cancel", "g"}, "try: holdfast operation list\n"},
         {{"5023"}, {"node", "evict", "n1"}, "try: holdfast why n1\n"},
         {{"5023"}, {"group", "offline", "g"}, "no longer reads Pending\n"},
+        {{"5023", "r runs on n1"}, {"resource", "owners", "r", "set", "n2"}, "move its group"},
         {{"5004"}, {"resource", "restart", "r"}, "try: holdfast resource online r\n"},
     };
 

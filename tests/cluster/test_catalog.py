@@ -135,6 +135,8 @@ def test_pacemakers_words_get_a_hint(site):
     kind = site.install("n2")
     assert "LiveMigration=on" in site.create("n1", kind, "allow-migrate=true")[2].stderr
     assert "RestartThreshold" in site.create("n1", "dummy", "migration-threshold=3")[2].stderr
+    assert "FencingRequired" in site.run("n1", "cluster", "set", "stonith-enabled=false").stderr
+    assert "fence create" in site.create("n1", "stonith:fence_ipmilan")[2].stderr
     group, _, done = site.create("n1", "lsb:nginx")
     assert "`systemd:nginx`" in done.stderr
     assert "`systemd:nginx`" in site.create("n1", "service:nginx")[2].stderr

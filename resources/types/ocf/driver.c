@@ -329,7 +329,9 @@ static bool is_valid(struct ending *ret)
                       (struct request){.action = ACTION_VALIDATE,
                                        .limit_ms = setting("MonitorTimeout"),
                                        .level = resource.metadata.follows_1_1 ? LEVEL_HOST : 0});
-    ret->text = arena_printf(&resource.d->call, "%s; Validate=off skips this step", ret->text);
+    ret->text =
+        arena_printf(&resource.d->call,
+                     "%s; if the parameters are right, Validate=off skips this step", ret->text);
     return ret->status == OCF_SUCCESS || ret->status == OCF_ERR_UNIMPLEMENTED;
 }
 
