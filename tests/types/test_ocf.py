@@ -511,7 +511,10 @@ def test_the_guide_takes_running_services_over_and_all_its_commands_work(site):
     n1.sh("ip address add 10.99.0.81/24 dev eth0; nginx")
     server = wait_for(lambda: n1.pids("^nginx: master"), "nginx runs")
     create, hand_over, *others = commands_of("pacemaker.md")
-    n3.sh(create + hand_over)
+    n3.sh(create + "holdfast resource set web-ip ip=10.98.0.81 RestartThreshold=0")  # A typo.
+    assert not n3.succeeds(hand_over)
+    assert "n1" in n3.sh("holdfast group list | grep web")
+    n3.sh("holdfast resource set web-ip ip=10.99.0.81\n" + hand_over.splitlines()[-1])
     assert n1.pids("^nginx: master") == server
     for block in others:
         n3.sh(block)
