@@ -4,6 +4,7 @@
 
 #include "base/log.h"
 #include "node/daemon_private.h"
+#include "node/server_address.h"
 
 const char *daemon_address_of(uint32_t id, void *data)
 {
@@ -23,7 +24,7 @@ const char *daemon_address_of(uint32_t id, void *data)
     for (unsigned i = 0; i < d->config->peer_count; i++)
         if (d->config->peers[i].id == id)
             return d->config->peers[i].address;
-    return d->consensus != NULL ? consensus_address(d->consensus, id) : NULL;
+    return d->consensus != NULL ? server_address_plain(consensus_address(d->consensus, id)) : NULL;
 }
 
 const char *daemon_label_of(uint32_t id, void *data)

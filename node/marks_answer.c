@@ -14,6 +14,7 @@
 #include "net/rpc.h"
 #include "node/marks_private.h"
 #include "node/peers.h"
+#include "node/server_address.h"
 
 enum {
     MEET_CALL_MS = 2000,
@@ -83,7 +84,7 @@ static void sink_servers(const struct marks *m, struct sink *s)
         (void)consensus_server_at(m->consensus, i, &server);
         sink_map(s, 3);
         sink_kv_uint(s, "id", server.id);
-        sink_kv_str(s, "address", server.address);
+        sink_kv_str(s, "address", server_address_plain(server.address));
         sink_kv_bool(s, "voter", server.role == CONSENSUS_VOTER);
     }
 }

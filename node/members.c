@@ -2,8 +2,10 @@
 
 #include <assert.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "base/clock.h"
+#include "base/error.h"
 #include "base/log.h"
 #include "base/memory.h"
 #include "consensus/consensus.h"
@@ -13,6 +15,7 @@
 #include "node/peers_file.h"
 #include "node/relay.h"
 #include "node/replica.h"
+#include "node/server_address.h"
 #include "node/voters.h"
 
 enum {
@@ -97,6 +100,31 @@ static bool is_up(const struct members *m, uint32_t id, enum voter_role role, co
     return n != NULL && n->state != NODE_DOWN && (role == VOTER_VOTER || n->log == LOG_CURRENT);
 }
 
+/* Return whether server `id` is a founder that has never been up, and a node has joined at its
+ * address. The state does not know such a founder, so nobody can evict it. */
+static bool is_displaced(const struct members *m, uint32_t id)
+{
+    const struct cluster *c = replica_cluster(m->replica);
+    const char *address = consensus_address(m->consensus, id);
+
+    if (address == NULL || id == m->self || cluster_node(c, id) != NULL)
+        return false;
+    for (const struct node *n = cluster_next_node(c, NULL); n != NULL; n = cluster_next_node(c, n))
+        if (strcmp(n->address, address) == 0 && !cluster_is_vacant(c, n->id) &&
+            consensus_address(m->consensus, n->id) == NULL)
+            return true;
+    return false;
+}
+
+/* A node whose data is lost comes back with another id. Its old id departs at once, without waiting
+ * for the node to come back, since the others may need its place among the voters. */
+static bool is_departing(const struct members *m, uint32_t id)
+{
+    const struct cluster *c = replica_cluster(m->replica);
+
+    return cluster_departed(c, id, NULL) || cluster_is_vacant(c, id) || is_displaced(m, id);
+}
+
 /* Describe a server of the configuration. A node of the first configuration that has never come up
  * is not in the state yet. */
 static struct voter_member member_of(const struct members *m, uint32_t id, enum voter_role role)
@@ -106,9 +134,7 @@ static struct voter_member member_of(const struct members *m, uint32_t id, enum 
     uint64_t grace_ms = m->config->voter_grace_ms;
     struct voter_member v = {.id = id, .role = role, .site = "", .rack = ""};
 
-    /* A node whose data is lost comes back with another id. Its old id departs at once, without
-     * waiting for the node to come back, since the others may need its place among the voters. */
-    v.departing = cluster_departed(c, id, NULL) || cluster_is_vacant(c, id);
+    v.departing = is_departing(m, id);
     v.leader = id == m->self;
     v.up = is_up(m, id, role, n);
     v.answered = has_answered_roll_call(m, id);
@@ -142,6 +168,24 @@ static unsigned gather(const struct members *m, struct voter_member servers[SERV
 
 /* ------------------------------------------------------------------ carrying out */
 
+/* Add `n` to the configuration. Another server may have its address there: server_address.h. */
+static uint32_t add(struct members *m, const struct node *n)
+{
+    struct consensus_server s;
+
+    for (unsigned i = 0; consensus_server_at(m->consensus, i, &s); i++) {
+        if (strcmp(s.address, n->address) != 0)
+            continue;
+        if (is_departing(m, s.id))
+            return ERROR_BUSY; /* The address is about to be free. */
+        char *unique = server_address_unique(n->id, n->address);
+        uint32_t code = consensus_add(m->consensus, n->id, unique);
+        free(unique);
+        return code;
+    }
+    return consensus_add(m->consensus, n->id, n->address);
+}
+
 static uint32_t carry_out(struct members *m, const struct voter_change *change)
 {
     const struct node *n = cluster_node(replica_cluster(m->replica), change->id);
@@ -149,7 +193,7 @@ static uint32_t carry_out(struct members *m, const struct voter_change *change)
     switch (change->kind) {
     case VOTER_CHANGE_ADD:
         assert(n != NULL);
-        return consensus_add(m->consensus, change->id, n->address);
+        return add(m, n);
     case VOTER_CHANGE_ASSIGN:
         return consensus_assign(m->consensus, change->id,
                                 change->role == VOTER_VOTER ? CONSENSUS_VOTER : CONSENSUS_STANDBY);
@@ -261,6 +305,8 @@ static void lead(struct members *m, uint64_t now)
             return;
     }
     m->roll_call = (struct roll_call){0};
+    if (change.kind == VOTER_CHANGE_REMOVE && is_displaced(m, change.id))
+        change.why = "it is a founder that has never been up, and a new node has its address";
     if (change.kind == VOTER_CHANGE_NONE)
         log_detained(m, &change);
     else if (carry_out(m, &change) == 0)
