@@ -20,6 +20,9 @@ enum { SHUTDOWN_WITHOUT_FLUSH = 2 };
 #ifndef BLKGETDISKSEQ /* <linux/fs.h> has it, but clashes with <sys/mount.h>. */
 #define BLKGETDISKSEQ _IOR(0x12, 128, uint64_t)
 #endif
+#ifndef FITHAW
+#define FITHAW _IOWR('X', 120, int)
+#endif
 
 /* Another mount namespace. */
 struct space {
@@ -299,14 +302,14 @@ static bool unmount_all(struct survey *s, int held_flags)
     return all && !hold_mount_is_claimed(s->hold);
 }
 
-/* Compare the device of the open folder: the request must never reach another file system. */
-static void shut_down(const struct survey *s)
+/* Shut the file system down; returns a descriptor of it, or -1. Compare the device of the open
+ * folder: the request must never reach another file system. */
+static int shut_down(const struct survey *s)
 {
     uint32_t how = SHUTDOWN_WITHOUT_FLUSH;
-    bool done = false;
     struct stat folder;
 
-    for (size_t i = 0; !done && i < s->own.count; i++) {
+    for (size_t i = 0; i < s->own.count; i++) {
         const struct mount_entry *m = &s->own.entries[i];
         int fd = m->role == MOUNT_HELD && is_visible(m)
                      ? open(m->point, O_RDONLY | O_DIRECTORY | O_CLOEXEC)
@@ -314,10 +317,12 @@ static void shut_down(const struct survey *s)
 
         if (fd < 0)
             continue;
-        done = fstat(fd, &folder) == 0 && folder.st_dev == s->hold->mount.device &&
-               ioctl(fd, FILE_SYSTEM_SHUTDOWN, &how) == 0;
+        if (fstat(fd, &folder) == 0 && folder.st_dev == s->hold->mount.device &&
+            ioctl(fd, FILE_SYSTEM_SHUTDOWN, &how) == 0)
+            return fd;
         close(fd);
     }
+    return -1;
 }
 
 /* --------------------------------------------------------------------- calls */
@@ -368,12 +373,17 @@ bool hold_mount_end(const struct hold *hold)
         return true;
     if (!survey_init(&s, hold))
         return false;
-    if ((hold->mount.flags & HOLD_MOUNT_SHUTS_DOWN) != 0)
-        shut_down(&s);
+    int fd = (hold->mount.flags & HOLD_MOUNT_SHUTS_DOWN) != 0 ? shut_down(&s) : -1;
     survey_others(&s);
+    size_t users = signal_users(&s, SIGKILL).count;
+    /* Writers to a frozen file system (fsfreeze) die only once it is thawed. Nobody could do that
+     * later: nothing can be opened on an XFS that is shut down. The thaw may wait for the disk. */
+    if (fd >= 0) {
+        ioctl(fd, FITHAW, 0);
+        close(fd);
+    }
     /* Users that wait for a dead server may end only when a forced unmount aborts their calls. */
-    bool gone = (signal_users(&s, SIGKILL).count == 0 || is_network) &&
-                unmount_all(&s, is_network ? MNT_FORCE : 0);
+    bool gone = (users == 0 || is_network) && unmount_all(&s, is_network ? MNT_FORCE : 0);
     survey_release(&s);
     return gone;
 }

@@ -42,8 +42,8 @@ void hold_mount_flush(const struct hold *hold);
  * system writes what it has in memory. */
 bool hold_mount_unmount(const struct hold *hold);
 /* Try once to end the file system by force: shut it down without writing anything, if it has
- * HOLD_MOUNT_SHUTS_DOWN; kill its users; unmount it once they are gone. Returns whether all is
- * gone. May block, but not before the shutdown. */
+ * HOLD_MOUNT_SHUTS_DOWN, and thaw it then; kill its users; unmount it once they are gone. Returns
+ * whether all is gone. May block, but not before the shutdown has taken effect. */
 bool hold_mount_end(const struct hold *hold);
 
 #endif

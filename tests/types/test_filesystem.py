@@ -1,5 +1,6 @@
 """File System, on one node. tests/types/test_database.py moves one between nodes."""
 import contextlib
+import fcntl
 import itertools
 import os
 import shutil
@@ -13,6 +14,7 @@ from disks import LOOP_MAJOR, shared_disk, why_no_disks  # isort: skip (hosts se
 
 pytestmark = pytest.mark.skipif(bool(why_no_disks()), reason=why_no_disks())
 numbers = itertools.count(1000)
+FIFREEZE, FITHAW = 0xC0045877, 0xC0045878
 # Stands in for a program: it says that it runs, and goes on when the test lets it.
 GATE = """#!/bin/sh
 if [ -p /tmp/gate ]; then touch /tmp/at-gate; read x </tmp/gate; fi
@@ -226,6 +228,27 @@ def test_a_termination_writes_nothing_more(node, kind):
         mount.do("online", "Online")
         assert mount.sh('cat "$D/synced"; test ! -s "$D/unsynced"') == "1"
         mount.do("offline", "Offline")
+
+
+@pytest.mark.parametrize("kind", ["ext4", "xfs"])
+def test_a_termination_ends_the_writers_of_a_frozen_file_system(node, kind):
+    with new_disk(node, kind) as disk:
+        mount = Mount(node, disk.path, f"Type={kind}", "WriteCheck=off")
+        mount.do("online", "Online")
+        # Only a descriptor from before the shutdown can thaw an XFS, should the test fail.
+        folder = os.open(node.path(mount.dir), os.O_RDONLY)
+        try:
+            fcntl.ioctl(folder, FIFREEZE)
+            mount.sh('cd "$D"; touch blocked </dev/null >/dev/null 2>&1 &')
+            wait_for(lambda: node.succeeds("pgrep -r D -f '^touch blocked'"), "the writer waits")
+            node.holdfast("resource", "fail", mount.name)
+            wait_for(lambda: not node.pids("^touch blocked"), "the writer has ended", 10)
+        finally:
+            with contextlib.suppress(OSError):
+                fcntl.ioctl(folder, FITHAW)
+            os.close(folder)
+        mount.wait("Failed")
+        assert not disk.is_claimed_by(node.machine)
 
 
 def test_the_end_of_the_lease_does_not_wait_for_the_budget():
