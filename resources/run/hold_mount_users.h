@@ -15,5 +15,7 @@ struct mount_users {
 /* Send `signal` (0: none) to the users of `mounts`, which may be of several namespaces, and to
  * those of `device` (0: none), whose mount may be detached already. Spares PID 1 and Holdfast. */
 struct mount_users mount_users_signal(const struct mount_table *mounts, dev_t device, int signal);
+/* Tell people why a file system stays busy although `users` were killed. */
+const char *mount_users_explain(const struct mount_users *users, struct arena *a);
 
 #endif

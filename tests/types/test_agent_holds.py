@@ -5,7 +5,7 @@ import sys
 import time
 
 import pytest
-from hosts import TOP, cluster, wait_for
+from hosts import DATA, TOP, cluster, wait_for
 from ocf_site import Resource
 
 sys.path.insert(0, str(TOP / "tests/guests"))
@@ -191,3 +191,19 @@ def test_a_folder_that_the_machine_needs_is_left_to_the_agent():
         lose_lease(n1)
         wait_for(lambda: n1.succeeds("test $(wc -l </tmp/tries) -gt 1"), "a second stop runs", 30)
         n1.sh("findmnt /boot && touch /boot/still")
+
+
+@needs_disks
+def test_the_log_tells_whether_a_forced_ending_has_succeeded():
+    with cluster(1, lease_ms=LEASE_S * 1000) as (n1,), shared_disk([n1.machine], "sdx", 32):
+        resource = mounted_on(n1, "device=/dev/sdx", "directory=/srv/x", "fstype=ext4",
+                              "TerminateBudget=5min")
+        log = n1.path(f"{DATA}/resources/{resource.name}.log")
+        n1.write("/tmp/fault", 'exec umount -l "$@"')
+        # This process is not one of the machine's, so the node cannot find it.
+        with open(n1.path("/srv/x/file"), "w"):
+            lose_lease(n1)
+            wait_for(lambda: "is not released yet: the kernel uses it" in log.read_text(),
+                     "it says what it waits for", 30)
+            assert "ending it by force" in log.read_text() and "was ended" not in log.read_text()
+        wait_for(lambda: "/srv/x was ended by force" in log.read_text(), "it says so", 30)

@@ -19,17 +19,8 @@ void pause_longer(int *pause_ms)
 static enum driver_outcome say_busy(struct driver *d, const struct hold *hold,
                                     const struct mount_users *users)
 {
-    const char *why = "the kernel uses it, as for a loop device, a swap file, an NFS export or a "
-                      "mount namespace that cannot be reached";
-
-    if (users->spared != 0)
-        why = arena_printf(&d->call, "process %d uses it, which belongs to systemd or Holdfast",
-                           (int)users->spared);
-    else if (users->one != 0)
-        why =
-            arena_printf(&d->call, "process %d uses it, and hangs in the kernel", (int)users->one);
     return driver_fail(ERROR_BUSY, "%s cannot be unmounted: %s; end that use, or reboot the node",
-                       hold->path, why);
+                       hold->path, mount_users_explain(users, &d->call));
 }
 
 enum driver_outcome release_mount(struct driver *d, const struct hold *hold, uint32_t grace_ms)

@@ -12,7 +12,11 @@
 #include "resources/types/filesystem/kinds.h"
 #include "resources/types/filesystem/machine.h"
 
-enum { END_WAIT_MS = 5000, END_PAUSE_MS = 10 }; /* For killed users to end. */
+enum {
+    PAUSE_MS = 10,
+    SLOW_PAUSE_MS = 200,
+    SLOW_AFTER_MS = 250, /* A forced ending that takes this long says what it waits for. */
+};
 
 /* Get the canonical path that the absolute `path` will have once the agent has made the folder. */
 static const char *canonical(const char *path, struct arena *a)
@@ -110,19 +114,37 @@ bool agent_mount_find(const struct instance *in, const struct hold *undo, struct
                            kind_is_network(made->type, made->source) ? HOLD_MOUNT_NETWORK : 0);
 }
 
+static void say_busy(const struct instance *in, const struct hold *hold)
+{
+    struct mount_users users = hold_mount_signal_users(hold, 0);
+
+    driver_log("%s is not released yet: %s; Holdfast keeps trying: end that use, or reboot the "
+               "node before the group starts elsewhere",
+               hold->path, mount_users_explain(&users, &in->d->call));
+}
+
+/* Never return to the agent while the guardian may unmount beside it: a stop that finds the folder
+ * unmounted between two of its steps kills the users of the file system below, which may be /. */
 void agent_mount_end(const struct instance *in)
 {
-    uint64_t end_ms = clock_boot_ms() + END_WAIT_MS;
+    uint64_t slow_ms = clock_boot_ms() + SLOW_AFTER_MS;
     struct mount_table mounts;
+    bool is_slow = false;
     struct hold hold;
 
     if (!holds_find(in->d->holds, HOLD_MOUNT, &hold) ||
         (read_mounts(in, &mounts) && mount_table_find(&mounts, &hold) == NULL &&
          !hold_mount_is_claimed(&hold)))
         return;
-    driver_progress(END_WAIT_MS, "the unmount of %s", hold.path);
-    while (!holds_end(in->d->holds, false) && clock_boot_ms() < end_ms)
-        poll(NULL, 0, END_PAUSE_MS);
-    driver_log("the lease has ended, and the agent has not stopped it: ending %s by force",
+    driver_log("the lease has ended, and the agent has not released %s: ending it by force",
                hold.path);
+    driver_progress(in->d->budget_ms, "the unmount of %s", hold.path);
+    while (!holds_end(in->d->holds, false)) {
+        if (!is_slow && clock_boot_ms() >= slow_ms) {
+            is_slow = true;
+            say_busy(in, &hold);
+        }
+        poll(NULL, 0, is_slow ? SLOW_PAUSE_MS : PAUSE_MS);
+    }
+    driver_log("%s was ended by force, and is released", hold.path);
 }

@@ -15,7 +15,8 @@
 void agent_mount_prepare(const struct instance *in, struct hold *undo);
 /* Fill in a hold on the mount; false if nothing is mounted, or if it must not be held. */
 bool agent_mount_find(const struct instance *in, const struct hold *undo, struct hold *ret);
-/* End the mount that is held, if there is one. Gives up after a while: the guardian goes on. */
+/* End the mount that is held, if there is one. Blocks until it has ended; if the guardian kills
+ * the driver meanwhile, it goes on by itself. */
 void agent_mount_end(const struct instance *in);
 
 #endif

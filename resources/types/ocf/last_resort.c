@@ -127,10 +127,14 @@ static bool find(const struct instance *in, struct hold *ret)
 
 void last_resort_hold(const struct instance *in)
 {
+    bool is_first = !holds_find(in->d->holds, HOLD_MOUNT, NULL);
     struct hold hold;
 
     if (!find(in, &hold) || !holds_take(in->d->holds, &hold) || hold.kind != HOLD_MOUNT)
         return;
+    if (is_first) /* The guardian cannot tell it, should the driver hang from here on. */
+        driver_log("the lease has ended: %s will be ended by force unless it is released in time",
+                   hold.path);
     driver_progress(in->d->budget_ms, "%s to write what it has in memory", hold.path);
     hold_mount_flush(&hold);
 }
