@@ -1,6 +1,7 @@
 """After the end of the lease, Holdfast itself ends what VirtualDomain, IPaddr2 and Filesystem fail
 to stop."""
 import os
+import shutil
 import sys
 import time
 
@@ -207,3 +208,65 @@ def test_the_log_tells_whether_a_forced_ending_has_succeeded():
                      "it says what it waits for", 30)
             assert "ending it by force" in log.read_text() and "was ended" not in log.read_text()
         wait_for(lambda: "/srv/x was ended by force" in log.read_text(), "it says so", 30)
+
+
+def private_copy(node):
+    node.sh("setsid unshare --mount --propagation private sleep 4343 </dev/null >/dev/null 2>&1 &")
+    wait_for(lambda: node.pids("^sleep 4343$"), "the namespace is made")
+
+
+def says_that_it_is_not_released(resource):
+    wait_for(lambda: resource.state() in ("Offline", "Failed") or
+             resource.node.holdfast("resource", "logs", resource.name).count("not released") > 1,
+             "the stop is believed or repeated", 30)
+    return resource.state() not in ("Offline", "Failed")
+
+
+@needs_disks
+def test_an_offline_unmounts_an_idle_copy_in_another_namespace():
+    with cluster(1) as (n1,), shared_disk([n1.machine], "sdx", 32) as disk:
+        resource = mounted_on(n1, "device=/dev/sdx", "directory=/srv/x", "fstype=ext4")
+        private_copy(n1)
+        resource.offline()
+        assert not disk.is_claimed_by(n1.machine) and n1.pids("^sleep 4343$")
+
+
+@needs_disks
+@pytest.mark.skipif(not shutil.which("xfs_io"), reason="not installed: xfsprogs")
+def test_an_xfs_that_has_shut_down_behind_a_link_is_not_left_mounted():
+    with cluster(1) as (n1,), shared_disk([n1.machine], "sdx", 320, "mkfs.xfs -q") as disk:
+        n1.sh("ln -s /srv /link")
+        resource = mounted_on(n1, "device=/dev/sdx", "directory=/link/x", "fstype=xfs")
+        n1.sh("xfs_io -x -c shutdown /srv/x")
+        resource.failure()
+        assert not disk.is_claimed_by(n1.machine)
+
+
+@needs_disks
+@pytest.mark.parametrize("then", ["its user ends", "the lease ends"])
+def test_a_detached_mount_keeps_its_group_until(then):
+    with cluster(1, lease_ms=LEASE_S * 1000) as (n1,), shared_disk([n1.machine], "sdx", 32) as disk:
+        resource = mounted_on(n1, "device=/dev/sdx", "directory=/srv/x", "fstype=ext4")
+        frozen_user(n1, "/srv/x")
+        n1.sh("umount -l /srv/x")
+        n1.holdfast("resource", "offline", resource.name)
+        assert says_that_it_is_not_released(resource)
+        (user,) = n1.pids("^sleep 4242$")
+        assert f"process {user} uses it" in n1.holdfast("resource", "logs", resource.name)
+        if then == "the lease ends":
+            due = lose_lease(n1)
+            wait_for(lambda: not disk.is_claimed_by(n1.machine), "the disk is free",
+                     due - time.monotonic())
+        else:
+            n1.sh(f"kill -KILL {user}")
+            wait_for(lambda: resource.state() in ("Offline", "Failed"), "it has ended", 30)
+
+
+@needs_disks
+def test_an_offline_leaves_a_disk_alone_that_was_mounted_elsewhere_first():
+    with cluster(1) as (n1,), shared_disk([n1.machine], "sdx", 32):
+        n1.sh("mkdir /own; mount /dev/sdx /own")
+        resource = mounted_on(n1, "device=/dev/sdx", "directory=/srv/x", "fstype=ext4")
+        n1.sh("umount /srv/x")
+        resource.offline()
+        n1.sh("findmnt /own")

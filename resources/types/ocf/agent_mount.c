@@ -15,7 +15,8 @@
 enum {
     PAUSE_MS = 10,
     SLOW_PAUSE_MS = 200,
-    SLOW_AFTER_MS = 250, /* A forced ending that takes this long says what it waits for. */
+    SLOW_AFTER_MS = 250,  /* A forced ending that takes this long says what it waits for. */
+    CLAIM_WAIT_MS = 1000, /* Programs such as udev's claim a device for a moment. */
 };
 
 /* Get the canonical path that the absolute `path` will have once the agent has made the folder. */
@@ -78,6 +79,11 @@ void agent_mount_prepare(const struct instance *in, struct hold *undo)
         memset(undo->path, 0, sizeof undo->path);
 }
 
+static const char *node_of(const struct hold *undo)
+{
+    return undo->path + strlen(undo->path) + 1;
+}
+
 /* Return whether `made` is the mount of `node` that all its other mounts stem from. The kernel
  * lists mounts in the order in which they were made. */
 static bool owns_device(const struct driver *d, const struct mount_table *mounts,
@@ -98,20 +104,90 @@ static bool read_mounts(const struct instance *in, struct mount_table *ret)
     return mount_table_read(AT_FDCWD, "/proc/self/mountinfo", &in->d->call, ret);
 }
 
-bool agent_mount_find(const struct instance *in, const struct hold *undo, struct hold *ret)
+/* Fill in a hold on the mount at `directory`; false if there is none. */
+static bool find_mounted(const struct instance *in, const struct mount_table *mounts,
+                         const struct hold *undo, struct hold *ret)
 {
-    const char *point = undo->path, *node = point + strlen(point) + 1;
+    const char *point = undo->path, *node = node_of(undo);
     const struct mount_entry *made;
-    struct mount_table mounts;
 
-    if (!hold_mount_init(ret, point, NULL, 0) || !read_mounts(in, &mounts) ||
-        (made = mount_table_find(&mounts, ret)) == NULL)
+    if (!hold_mount_init(ret, point, NULL, 0) || (made = mount_table_find(mounts, ret)) == NULL)
         return false;
-    if (owns_device(in->d, &mounts, made, node))
+    if (owns_device(in->d, mounts, made, node))
         return hold_mount_init(ret, point, node,
                                kind_shuts_down(made->type) ? HOLD_MOUNT_SHUTS_DOWN : 0);
     return hold_mount_init(ret, point, NULL,
                            kind_is_network(made->type, made->source) ? HOLD_MOUNT_NETWORK : 0);
+}
+
+/* Fill in a hold on the device, wherever it is mounted. Returns the note that stands for the medium
+ * in it, or 0: once a volume is released, another one may get its number. */
+static uint32_t describe_device(const struct hold *undo, struct hold *ret)
+{
+    if (!hold_mount_init(ret, undo->path, node_of(undo), HOLD_MOUNT_LOOP))
+        return 0;
+    return (uint32_t)ret->mount.disk_sequence + 1;
+}
+
+void agent_mount_note(const struct instance *in)
+{
+    struct hold undo, noted, hold;
+    struct mount_table mounts;
+
+    if (!holds_find(in->d->holds, HOLD_UNDO, &undo) || !read_mounts(in, &mounts) ||
+        !find_mounted(in, &mounts, &undo, &hold) || hold.mount.device == 0)
+        return;
+    noted = undo;
+    noted.undo.note = describe_device(&undo, &hold);
+    if (noted.undo.note != undo.undo.note && holds_take(in->d->holds, &noted))
+        holds_drop_one(in->d->holds, &undo);
+}
+
+/* Fill in a hold on the device, if agent_mount_note() has found it to be the resource's own and the
+ * kernel has not released it. */
+static bool find_claimed(const struct instance *in, const struct mount_table *mounts,
+                         const struct hold *undo, struct hold *ret)
+{
+    if (undo->undo.note == 0 || describe_device(undo, ret) != undo->undo.note)
+        return false;
+    for (const struct mount_entry *m = mounts->entries; m < mounts->entries + mounts->count; m++)
+        if (mount_is_of(m, ret->mount.device) && machine_needs(in->d, m->point))
+            return false;
+    return hold_mount_is_claimed(ret);
+}
+
+bool agent_mount_find(const struct instance *in, const struct hold *undo, struct hold *ret)
+{
+    struct mount_table mounts;
+
+    return read_mounts(in, &mounts) &&
+           (find_mounted(in, &mounts, undo, ret) || find_claimed(in, &mounts, undo, ret));
+}
+
+const char *agent_mount_release(const struct instance *in)
+{
+    uint64_t end_ms = clock_boot_ms() + CLAIM_WAIT_MS;
+    struct arena *a = &in->d->call;
+    struct mount_table mounts;
+    struct mount_users users;
+    struct hold undo, hold;
+
+    if (!holds_find(in->d->holds, HOLD_UNDO, &undo) || !read_mounts(in, &mounts) ||
+        !find_claimed(in, &mounts, &undo, &hold))
+        return NULL;
+    driver_progress(in->d->budget_ms, "the unmount of the copies of %s", hold.path);
+    while (holds_lease_end_ms(in->d->holds) == 0 && clock_boot_ms() < end_ms) {
+        if (hold_mount_unmount(&hold))
+            return NULL;
+        poll(NULL, 0, SLOW_PAUSE_MS);
+    }
+    users = hold_mount_signal_users(&hold, 0);
+    return arena_printf(a,
+                        "the agent calls %s stopped, but %s is not released: %s; end that use, or "
+                        "reboot the node",
+                        hold.path, node_of(&undo),
+                        users.one != 0 ? arena_printf(a, "process %d uses it", (int)users.one)
+                                       : mount_users_explain(&users, a));
 }
 
 static void say_busy(const struct instance *in, const struct hold *hold)

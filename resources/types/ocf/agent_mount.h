@@ -13,7 +13,13 @@
 /* Note the mount point and the device in `undo`. Looking them up at the end of the lease could wait
  * for a disk or a server that is cut off, too. */
 void agent_mount_prepare(const struct instance *in, struct hold *undo);
-/* Fill in a hold on the mount; false if nothing is mounted, or if it must not be held. */
+/* Note after a start whether the device is the resource's own. Once `directory` is unmounted, that
+ * cannot be found out any more. */
+void agent_mount_note(const struct instance *in);
+/* Unmount what is left of such a device after the agent's stop, without force. Returns NULL if the
+ * kernel has released it, else a text for people. Blocks. */
+const char *agent_mount_release(const struct instance *in);
+/* Fill in a hold on the mount; false if nothing is left of it, or if it must not be held. */
 bool agent_mount_find(const struct instance *in, const struct hold *undo, struct hold *ret);
 /* End the mount that is held, if there is one. Blocks until it has ended; if the guardian kills
  * the driver meanwhile, it goes on by itself. */

@@ -19,8 +19,6 @@
 #include "resources/types/ocf/last_resort.h"
 #include "resources/types/ocf/tools.h"
 
-#define GUEST_RUNS "the guest's QEMU still runs after a stop that succeeded: is `config` readable?"
-
 enum {
     LEVEL_HOST = 10, /* With this OCF_CHECK_LEVEL, validate-all also checks the machine. */
     /* Pause before the clean-up repeats a stop that has failed; doubled each time. */
@@ -110,8 +108,17 @@ static bool is_refusal(struct ending e)
 
 struct stop {
     struct ending stop, probe;
-    bool guest_runs; /* Seen after the probe, without the agent. */
+    const char *left; /* What is still there although the agent says otherwise; NULL: nothing. */
 };
+
+/* A stop that has succeeded is believed, unless the probe or `left` contradicts it. */
+static bool is_gone(struct stop s)
+{
+    if (s.left != NULL)
+        return false;
+    return s.probe.status == OCF_NOT_RUNNING ||
+           (s.stop.status == OCF_SUCCESS && !runs(s.probe) && !is_promoted(s.probe));
+}
 
 static uint32_t stop_ms(void)
 {
@@ -163,7 +170,7 @@ static struct ending probe_after_stop(struct ending stop)
 static struct stop stop(bool promoted)
 {
     uint32_t limit_ms = stop_ms();
-    struct stop s;
+    struct stop s = {0};
 
     if (promoted) {
         uint32_t half_ms = driver_stop_ms(resource.d, limit_ms) / 2;
@@ -179,28 +186,19 @@ static struct stop stop(bool promoted)
         while (s.stop.overtaken);
         s.probe = probe_after_stop(s.stop);
     } while (s.probe.overtaken);
-    s.guest_runs = last_resort_sees_guest(&resource);
-    if (s.guest_runs && s.stop.status == OCF_SUCCESS)
-        driver_log("%s", GUEST_RUNS);
+    s.left = is_gone(s) ? last_resort_check_stop(&resource) : NULL;
+    if (s.left != NULL && s.stop.status == OCF_SUCCESS)
+        driver_log("%s", s.left);
     holds_note_timely_stop(resource.d->holds, false);
     return s;
-}
-
-/* A stop that has succeeded is believed, unless the probe contradicts it. */
-static bool is_gone(struct stop s)
-{
-    if (s.guest_runs)
-        return false;
-    return s.probe.status == OCF_NOT_RUNNING ||
-           (s.stop.status == OCF_SUCCESS && !runs(s.probe) && !is_promoted(s.probe));
 }
 
 static const char *why_not_gone(struct stop s)
 {
     if (s.stop.status != OCF_SUCCESS)
         return s.stop.text;
-    if (s.guest_runs)
-        return GUEST_RUNS;
+    if (s.left != NULL)
+        return s.left;
     return arena_printf(&resource.d->call, "it still runs after a stop that succeeded: %s",
                         s.probe.text);
 }
@@ -397,6 +395,7 @@ static enum driver_outcome bring_up(struct driver *d, struct ending found)
         if (e.status != OCF_SUCCESS && e.status != OCF_DEGRADED)
             return fail_start(d, e);
     }
+    last_resort_note_start(&resource);
     if (resource.role == ROLE_PROMOTED && !runs_promoted(found))
         e = run(ACTION_PROMOTE, setting("StartTimeout"));
     else if (resource.role != ROLE_PROMOTED && runs_promoted(found))

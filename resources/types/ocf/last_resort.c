@@ -114,6 +114,12 @@ void last_resort_prepare(const struct instance *in, struct hold *undo)
         agent_mount_prepare(in, undo);
 }
 
+void last_resort_note_start(const struct instance *in)
+{
+    if (is_agent(in, "Filesystem"))
+        agent_mount_note(in);
+}
+
 static bool find(const struct instance *in, struct hold *ret)
 {
     struct hold undo;
@@ -152,10 +158,14 @@ void last_resort_end(const struct instance *in)
                hold.kind == HOLD_PROCESS ? "killing the guest's QEMU" : "removing the address");
 }
 
-bool last_resort_sees_guest(const struct instance *in)
+const char *last_resort_check_stop(const struct instance *in)
 {
     struct hold undo, guest;
 
-    return is_agent(in, "VirtualDomain") && !holds_find(in->d->holds, HOLD_PROCESS, NULL) &&
-           holds_find(in->d->holds, HOLD_UNDO, &undo) && find_guest(in, undo.path, &guest);
+    if (is_agent(in, "Filesystem"))
+        return agent_mount_release(in);
+    if (is_agent(in, "VirtualDomain") && !holds_find(in->d->holds, HOLD_PROCESS, NULL) &&
+        holds_find(in->d->holds, HOLD_UNDO, &undo) && find_guest(in, undo.path, &guest))
+        return "the guest's QEMU still runs after a stop that succeeded: is `config` readable?";
+    return NULL;
 }

@@ -17,14 +17,17 @@ bool last_resort_is_slow(const struct instance *in);
 /* Note in `undo`, the HOLD_UNDO that is about to be taken, what cannot be found out later: the end
  * of the lease may unmount the file that has the guest's name. */
 void last_resort_prepare(const struct instance *in, struct hold *undo);
+/* Add to that note after a start or a taking over that has succeeded. */
+void last_resort_note_start(const struct instance *in);
 /* Hold what the agent has in the machine now, so that the guardian ends it. Does nothing unless the
  * lease has ended and a HOLD_UNDO stands. Blocks while a file system writes what it has in memory.
  */
 void last_resort_hold(const struct instance *in);
 /* Hold it likewise, and end it at once, writing nothing. Blocks while a mount ends. */
 void last_resort_end(const struct instance *in);
-/* Return whether the guest's QEMU runs and is not being ended. VirtualDomain calls a guest stopped
- * whose `config` it cannot read. */
-bool last_resort_sees_guest(const struct instance *in);
+/* Check an agent that says that nothing is left. Returns NULL if that is true, else what is left,
+ * for people. VirtualDomain calls a guest stopped whose `config` it cannot read. Filesystem
+ * overlooks a detached mount, and copies in other namespaces: idle copies are unmounted here. */
+const char *last_resort_check_stop(const struct instance *in);
 
 #endif
