@@ -509,7 +509,8 @@ def test_the_guide_takes_running_services_over_and_all_its_commands_work(site):
     n1.holdfast("wait", "nodes")
     n1.sh(f"mkdir /srv/www; mount {disk.path} /srv/www")
     n1.sh("ip address add 10.99.0.81/24 dev eth0; nginx")
-    server = wait_for(lambda: n1.pids("^nginx: master"), "nginx runs")
+    # A new worker has the master's title for a moment.
+    server = wait_for(lambda: len(pids := n1.pids("^nginx: master")) == 1 and pids, "nginx runs")
     create, hand_over, *others = commands_of("pacemaker.md")
     n3.sh(create + "holdfast resource set web-ip ip=10.98.0.81 RestartThreshold=0")  # A typo.
     assert not n3.succeeds(hand_over)
