@@ -11,6 +11,14 @@
 #include "node/relay.h"
 #include "node/replica.h"
 
+/* After `cluster secure --off` no key is refused, so none is noted. The founder opens when it has
+ * the state, and then announces its key. */
+static bool is_open_on_purpose(const struct api *a)
+{
+    return !keyring_is_secured(a->config.keyring) &&
+           cluster_was_opened(replica_cluster(a->config.replica));
+}
+
 /* peer.found: a founder tells its key; see node/founding.h. */
 void serve_found(const struct request *r)
 {
@@ -31,7 +39,9 @@ void serve_found(const struct request *r)
         fault = "peer.found needs the founders' secret";
     if (fault == NULL && to != a->config.self)
         fault = "the node that is called is not at this address";
-    if (fault == NULL)
+    if (fault == NULL && is_open_on_purpose(a))
+        code = 0;
+    else if (fault == NULL)
         code = founding_accept(a->config.founding, id, &g->tls, &fault);
     if (code != 0)
         guest_refuse(g, code, fault);

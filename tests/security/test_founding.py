@@ -153,6 +153,17 @@ def test_a_late_founder_is_admitted_by_founders_that_have_restarted(by_authority
         s.wait_until_up("n3")
 
 
+def test_a_late_founder_comes_into_a_cluster_that_was_opened():
+    with Site() as s:
+        for name in ("n1", "n2"):
+            s.found(name, THREE, s.secret())
+        s.wait_until_up("n1", "n2")
+        s.on("n1", "cluster", "secure", "--off")
+        s.found("n3", THREE, s.secret())
+        s.wait_until_up("n3")
+        s.wait_for_log("n3", "the cluster is open")
+
+
 @long
 def test_founders_say_that_they_have_founded_two_clusters():
     """n3 has never run when n2 loses its data, and n1 alone knows the first cluster."""
