@@ -109,6 +109,9 @@ static const char *advice_if_refused(struct cli *cli, const struct call_outcome 
                    "the "
                    "node's groups wait";
         return NULL;
+    case ERROR_NODE_CANT_HOST_RESOURCE:
+        return "choose another node: this one is a witness, or has a group with the same "
+               "AntiAffinityClassNames";
     case ERROR_RESOURCE_NOT_ONLINE:
         return c->run == run_resource_restart
                    ? arena_printf(a, "holdfast resource online %s", cli->operand)

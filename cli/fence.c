@@ -80,6 +80,19 @@ static void tell_missing_agent(struct cli *cli)
             text_clean(&cli->arena, agent, strlen(agent)));
 }
 
+/* Warn of a parameter that Pacemaker reads itself: the agent gets it here, and ignores it. */
+static void tell_of_pacemaker_parameter(struct cli *cli)
+{
+    for (unsigned i = 0; i < cli->rest_count; i++) {
+        if (strncasecmp(cli->rest[i], "pcmk_", 5) == 0) {
+            fputs("! pcmk_ parameters have no effect: `holdfast fence level NODE 1 DEVICE:OUTLET` "
+                  "says which outlet is whose\n",
+                  cli->io->err);
+            return;
+        }
+    }
+}
+
 int run_fence_create(struct cli *cli)
 {
     struct change change = {
@@ -93,8 +106,10 @@ int run_fence_create(struct cli *cli)
         call_true(&call, "force");
     status = add_parameters(cli, &call);
     status = cli_change(cli, &call, status, &change);
-    if (status == CLI_DONE)
+    if (status == CLI_DONE) {
         tell_missing_agent(cli);
+        tell_of_pacemaker_parameter(cli);
+    }
     return status;
 }
 

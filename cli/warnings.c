@@ -86,7 +86,10 @@ static void find_pause(const struct finder *f, const struct value *node, const c
     bool drains = value_is_str(value_get(node, "drain"), "in-progress");
     uint64_t until_ms = 0;
 
-    if (drains)
+    if (drains && value_is_true(node, "leaving"))
+        add(f, STYLE_BUSY,
+            arena_printf(f->a, "node %s is stopping, and hands its groups over", name), NULL);
+    else if (drains)
         add(f, STYLE_BUSY, arena_printf(f->a, "node %s is being drained", name),
             arena_printf(f->a, "%s ends that", resume));
     if (value_is_str(value_get(node, "drain"), "failed"))

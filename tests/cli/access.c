@@ -81,6 +81,13 @@ Test(access, status_warns_of_an_open_cluster_that_others_reach)
     SAYS("{\"secured\":true,\"quorum\":true}", "quorum yes, secured\n", "cluster", "status");
 }
 
+Test(access, status_does_not_advise_to_resume_a_node_that_stops)
+{
+    SAYS("{\"quorum\":true,\"nodes\":[{\"name\":\"n1\",\"state\":\"Up\",\"leaving\":true,"
+         "\"drain\":\"in-progress\"}]}",
+         "! node n1 is stopping, and hands its groups over\n", "cluster", "status");
+}
+
 Test(access, whoami_does_not_guess_rights)
 {
     SAYS("{\"cluster\":\"demo\",\"you\":{\"name\":\"ops\",\"kind\":\"key\",\"access\":null}}",

@@ -20,6 +20,17 @@ static const struct value *asked(const struct fake *f, const char *method, struc
     return v;
 }
 
+Test(fence, a_parameter_of_pacemaker_is_warned_of)
+{
+    struct fake *f = fake_start(NULL, NULL);
+    struct run r = RUN(f, "fence", "create", "pdu", "agent=fence_x", "pcmk_host_map=n1:1");
+
+    cr_assert_eq(r.status, 0, "%s", r.err);
+    cr_assert(strstr(r.err, "have no effect: `holdfast fence level"), "%s", r.err);
+    run_release(&r);
+    fake_stop(f);
+}
+
 Test(fence, parameters_are_texts_as_typed)
 {
     struct fake *f = fake_start(NULL, NULL);

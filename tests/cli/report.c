@@ -128,6 +128,7 @@ Test(report, the_advice_fits_the_command)
         {{"5023"}, {"node", "evict", "n1"}, "try: holdfast why n1\n"},
         {{"5023"}, {"group", "offline", "g"}, "no longer reads Pending\n"},
         {{"5023", "r runs on n1"}, {"resource", "owners", "r", "set", "n2"}, "move its group"},
+        {{"5071"}, {"group", "move", "g"}, "AntiAffinityClassNames"},
         {{"5004"}, {"resource", "restart", "r"}, "try: holdfast resource online r\n"},
     };
 
