@@ -95,7 +95,7 @@ static const struct common_meaning node_meanings[] = {
 
 static const struct common_meaning cluster_meanings[] = {
     {"Description", "for people", PLAIN},
-    {"ClusterEnforcedAntiAffinity", "groups that keep apart never share a node, whatever happens", SWITCH},
+    {"ClusterEnforcedAntiAffinity", "a group never goes to a node with one that it keeps apart from", SWITCH},
     {"ClusterGroupWaitDelay", "time that groups wait for their nodes, after all were down", IN(S)},
     {"ResiliencyDefaultPeriod", "time that groups wait for a lost node to come back", IN(S)},
     {"QuarantineThreshold", "losses of a node in an hour, then it is in quarantine", CHOICE(no_limit)},

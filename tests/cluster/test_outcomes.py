@@ -90,3 +90,21 @@ def test_a_node_that_cannot_end_a_resource_says_why_it_stays_down():
         wait_for(lambda: "ended resource g-vm" in c.cli("n1", "why", "n3").stdout)
         assert "ended resource g-vm" in c.cli("n1", "node", "show", "n3").stdout
         assert "ended resource g-vm" in c.cli("n1", "cluster", "status", check=False).stdout
+
+
+@pytest.mark.skipif(not os.environ.get("HOLDFAST_TEST_LONG"), reason="long: make test-types")
+def test_a_stop_that_fails_again_and_again_does_not_keep_its_node_from_stopping():
+    with Cluster(1, lease_ms=ROOMY_LEASE_MS) as c:
+        stuck, script = c.dir / "stuck", c.dir / "script"
+        script.write_text(f"#!/bin/sh\ncase $1 in offline | terminate) ! test -e {stuck}"
+                          f" ;; online) touch {stuck} ;; *) test -e {stuck} ;; esac\n")
+        script.chmod(0o755)
+        c.cli("n1", "group", "create", "g")
+        c.cli("n1", "resource", "create", "g/r", "--type", "script", f"ScriptFilepath={script}",
+              "StopTimeout=1s", "PendingTimeout=2s")
+        c.cli("n1", "group", "online", "g", "--wait")
+        try:
+            os.kill(c.pid("n1"), signal.SIGTERM)
+            wait_for(lambda: "services may still run here" in (c.dir / "n1/log").read_text(), 90)
+        finally:
+            stuck.unlink()
