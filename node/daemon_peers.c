@@ -40,6 +40,13 @@ static bool has_log(const struct daemon *d)
     return d->consensus != NULL && consensus_highest_id(d->consensus) != 0;
 }
 
+/* A node that joined after this one may lead before this one has its first entry. In a secured
+ * cluster its key, which each connection must show as well, proves that it is a member. */
+static bool has_joined_later(const struct daemon *d, uint32_t id)
+{
+    return id > d->self && keyring_is_secured(d->keyring);
+}
+
 const char *daemon_refuse_peer(uint32_t id, const char *disk, void *data)
 {
     const struct daemon *d = data;
@@ -52,7 +59,7 @@ const char *daemon_refuse_peer(uint32_t id, const char *disk, void *data)
      * node with a log also accepts other nodes. After a start its state is empty until there is a
      * leader, and the only members that are left may have joined later than this node. */
     if (cluster_index(replica_cluster(d->replica)) == 0 && d->joined.count > 0 && !has_log(d) &&
-        !own_id_admits(&d->joined, id, disk))
+        !own_id_admits(&d->joined, id, disk) && !has_joined_later(d, id))
         return "it is not one of the members that let this node join";
     /* For a node that is to be replaced, the state does not say which data folder it has. */
     bool known = cluster_is_vacant(replica_cluster(d->replica), id)
