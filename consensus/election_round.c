@@ -34,7 +34,8 @@ static void watch_new_leader(struct election_round *r, struct raft *raft)
     if (r->met_term != raft->current_term) {
         r->met_term = raft->current_term;
         r->met_ms = raft->election_timer_start;
-        r->usual_ms = *timeout;
+        if (r->usual_ms == 0) /* libraft need not draw anew for a follower that stays one. */
+            r->usual_ms = *timeout;
         *timeout = within(t, t + t / 8);
     } else if (r->usual_ms != 0 && raft->election_timer_start >= r->met_ms + t) {
         *timeout = r->usual_ms;

@@ -105,8 +105,6 @@ Test(election_round, a_leader_that_hears_of_a_later_term_waits)
 static unsigned waits_after(struct election_round *r, struct raft *raft, raft_term term,
                             raft_time at_ms)
 {
-    if (raft->current_term != term)
-        raft->follower_state.randomized_election_timeout = UNTOUCHED;
     raft->state = RAFT_FOLLOWER;
     raft->election_timeout = T;
     raft->current_term = term;
@@ -118,12 +116,15 @@ static unsigned waits_after(struct election_round *r, struct raft *raft, raft_te
 
 Test(election_round, a_follower_waits_less_for_each_leader_while_it_is_new)
 {
-    struct raft raft = {0};
+    struct raft raft = {.follower_state.randomized_election_timeout = UNTOUCHED};
     struct election_round r = {0};
 
-    for (raft_term term = 1; term < 100; term++) {
+    for (raft_term term = 2; term < 100; term += 2) {
         raft_time met_ms = term * 1000;
-        unsigned first = waits_after(&r, &raft, term, met_ms);
+        unsigned first;
+
+        waits_after(&r, &raft, term - 1, met_ms - 1); /* A leader that is gone while it is new. */
+        first = waits_after(&r, &raft, term, met_ms);
 
         cr_assert(first >= T && first <= T + T / 8, "%u ms", first);
         cr_assert_eq(waits_after(&r, &raft, term, met_ms + T - 1), first);
