@@ -164,6 +164,19 @@ def test_a_saved_guest_goes_on_elsewhere_but_never_from_an_old_state(nodes, vm):
     assert vm.boots() == 2 and vm.states() == []
 
 
+def test_a_state_from_before_a_restore_is_resumed_once_it_is_renamed(vm):
+    vm.online()
+    vm.offline("save")
+    saved = vm.file("*.saved")
+    later = saved.rename(saved.with_name(f"{vm.name}.999999.saved"))
+    assert "before a restore" in vm.call("online", "--wait").stderr
+    for other in set(later.parent.glob(f"{vm.name}.*.*")) - {later}:
+        other.unlink()
+    later.rename(later.with_name(f"{vm.name}.1.saved"))
+    vm.online()
+    assert vm.boots() == 1
+
+
 def test_a_guest_that_cannot_be_stopped_as_asked_runs_on(nodes, new_vm):
     vm = new_vm("StopTimeout=300")
     vm.n1.sh(f"mount -t tmpfs -o size=64k tmpfs {vm.state_path}")

@@ -66,8 +66,9 @@ static enum driver_outcome read_states(struct start *s)
                           folder, strerror(errno));
     if (s->files.later != NULL)
         return driver_fail(ERROR_INVALID_STATE,
-                           "%s is from a later owner, another group or another cluster; if the "
-                           "guest runs nowhere, remove its files there",
+                           "%s is from a later owner, another group or cluster, or from before a "
+                           "restore; if the guest runs nowhere, remove its files there, or keep "
+                           "its state as docs/types/vm.md says",
                            s->files.later);
     return DRIVER_DONE;
 }
