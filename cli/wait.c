@@ -353,6 +353,9 @@ static int end_badly(const struct wait *w, struct arena *a, const struct value *
     }
     if (stayed != NULL && is_as_asked(w, a, object))
         asked = "restarted";
+    else if (change->want[0] == '\0' && change->owner != NULL &&
+             name_equal(change->owner, text_field(a, object, "owner")))
+        asked = "running there";
     else if (change->owner != NULL)
         asked = arena_printf(a, "%s%son %s", change->want, change->want[0] == '\0' ? "" : " ",
                              change->owner);

@@ -160,8 +160,8 @@ static enum driver_outcome wait_until_free(struct driver *d)
                              mac[3], mac[4], mac[5]);
         if (clock_boot_ms() >= end_ms)
             return driver_fail(ERROR_CLUSTER_IPADDR_IN_USE,
-                               "the machine with the hardware address %s has %s: remove the "
-                               "address there, or choose another one",
+                               "the machine with the hardware address %s has %s: choose another "
+                               "address, or remove it there if that machine does not need it",
                                other, address_text);
         if (is_first) {
             driver_progress(timeout_ms + probe_ms, "%s to give %s up", other, address_text);

@@ -15,6 +15,7 @@
 
 enum {
     FSCK_REPAIRED = 1 | 2, /* Bits of the exit status: fsck(8). */
+    FSCK_COULD_NOT_WORK = 8,
     PROGRESS_PAUSE_MS = 250,
 };
 
@@ -91,6 +92,12 @@ enum driver_outcome mounting_fsck(struct driver *d, const struct source *s)
         return driver_say(DRIVER_NOT_HERE, error_from_errno(r.error),
                           "fsck.%s %s: install it, or set Fsck=off", s->type,
                           program_describe(&r, &d->call));
+    if (r.status == FSCK_COULD_NOT_WORK)
+        return driver_fail(
+            ERROR_FILE_CORRUPT,
+            "fsck.%s -p of %s %s: see the resource's log; first check that this node can read the "
+            "device, since the file system may be sound, and in use elsewhere by now",
+            s->type, driver_text(d, "Device"), program_describe(&r, &d->call));
     return driver_fail(ERROR_FILE_CORRUPT,
                        "fsck.%s -p of %s %s: see the resource's log, take the group offline, and "
                        "run fsck by hand",
