@@ -79,6 +79,10 @@ void build_add(struct building *b, const struct property *p);
 void build_budget(struct building *b, const struct type *former, const struct type *type,
                   const struct resource *r);
 
+/* rivals.c: warn if b->cmd names what a resource of another group has. For a new resource, `r` is
+ * NULL. */
+void build_warn_of_rival(struct building *b, const struct resource *r);
+
 /* instructions.c: refuse instructions in b->cmd that a resource cannot read, and warn of those that
  * no resource takes. */
 uint32_t build_check_instructions(struct building *b);

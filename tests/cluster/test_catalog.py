@@ -131,6 +131,25 @@ def test_a_long_wait_and_a_short_budget_are_told(site):
     assert site.run("n1", "resource", "set", name, "TerminateBudget=5min").stderr == ""
 
 
+def test_one_thing_in_two_groups_is_warned_of(site):
+    def warns(kind, *words):
+        done = site.create("n1", kind, *words)[2]
+        assert done.returncode == 0, done
+        return "two nodes at once" in done.stderr
+
+    assert [warns("systemd:twin"), warns("systemd:twin")] == [False, True]
+    assert [warns("filesystem", "Device=nas:/x") for _ in range(2)] == [False, False]
+    assert [warns("address", f"Address=10.9.9.{a}") for a in ("11/24", "1/24", "1")] == [
+        False, False, True]
+    group, first, _ = site.create("n1", "filesystem", "Device=/dev/twin")
+    own = site.run("n1", "resource", "create", f"{group}/twin", "--type", "filesystem",
+                   "Device=/dev/twin")
+    assert own.returncode == 0 and "two nodes at once" not in own.stderr
+    _, name, _ = site.create("n1", "filesystem")
+    said = site.run("n1", "resource", "set", name, "Device=/dev/twin").stderr
+    assert f"resource {first} of group {group} has /dev/twin, too" in said
+
+
 def test_pacemakers_words_get_a_hint(site):
     kind = site.install("n2")
     assert "LiveMigration=on" in site.create("n1", kind, "allow-migrate=true")[2].stderr
