@@ -108,7 +108,7 @@ static bool is_refusal(struct ending e)
 
 struct stop {
     struct ending stop, probe;
-    const char *left; /* What is still there although the agent says otherwise; NULL: nothing. */
+    const char *left; /* Remains that the agent denies, in words; NULL: none. */
 };
 
 /* A stop that has succeeded is believed, unless the probe or `left` contradicts it. */
