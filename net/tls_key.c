@@ -97,13 +97,38 @@ bool tls_public_key_is_cheap(gnutls_pubkey_t key)
     }
 }
 
+/* Give the credentials copies of key and chain. gnutls_certificate_set_x509_key() would do that,
+ * but leaks its copy of the key if a certificate is damaged. */
+static int credentials_fill(struct tls_key *k)
+{
+    gnutls_pcert_st *chain = xcalloc(k->chain_len, sizeof *chain);
+    gnutls_privkey_t secret = NULL;
+    unsigned len = k->chain_len;
+    int rc = gnutls_pcert_import_x509_list(chain, k->chain, &len, GNUTLS_X509_CRT_LIST_SORT);
+
+    if (rc < 0)
+        goto free_chain;
+    rc = gnutls_privkey_init(&secret);
+    if (rc >= 0)
+        rc = gnutls_privkey_import_x509(secret, k->secret, GNUTLS_PRIVKEY_IMPORT_COPY);
+    if (rc >= 0) /* Takes the key and the certificates if it succeeds, but never the array. */
+        rc = gnutls_certificate_set_key(k->credentials, NULL, 0, chain, (int)len, secret);
+    if (rc < 0) {
+        gnutls_privkey_deinit(secret);
+        for (unsigned i = 0; i < len; i++)
+            gnutls_pcert_deinit(&chain[i]);
+    }
+free_chain:
+    free(chain);
+    return rc;
+}
+
 int tls_key_complete(struct tls_key *k)
 {
     int rc = gnutls_certificate_allocate_credentials(&k->credentials);
 
     if (rc >= 0)
-        rc =
-            gnutls_certificate_set_x509_key(k->credentials, k->chain, (int)k->chain_len, k->secret);
+        rc = credentials_fill(k);
     if (rc >= 0)
         rc = gnutls_priority_init(&k->priority, PRIORITY, NULL);
     if (rc >= 0)
