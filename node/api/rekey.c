@@ -116,6 +116,10 @@ void serve_rekey(const struct request *r)
         serve_own_rekey(r);
     } else if ((conn = peers_get(a->config.peers, n->id)) != NULL) {
         pass_on(r, conn);
+    } else if (n->state != NODE_DOWN) {
+        rpc_reply_error(r->rpc, ERROR_HOST_NODE_NOT_AVAILABLE,
+                        "a node makes its new key itself, and this node has no connection to it "
+                        "now: repeat the command in a moment, or give it on that node");
     } else {
         rpc_reply_error(r->rpc, ERROR_HOST_NODE_NOT_AVAILABLE,
                         "a node makes its new key itself, and that node does not answer: start it. "

@@ -136,7 +136,7 @@ def test_a_node_finds_back_to_a_node_that_joined_while_it_was_down():
         c.start()
         c.script("stop", "n3")
         c.script("join", "n4")
-        key = c.json("n1", "node", "rekey", "n4")["key"]
+        key = c.json("n4", "node", "rekey", "n4")["key"]
         c.script("kill", "n1")
         c.script("kill", "n2")
         c.script("start", "n3", "--no-wait")
