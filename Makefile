@@ -467,7 +467,7 @@ floods-build: build $(BUILD)/tests/bench/load $(BUILD)/tests/bench/flood
 bench-floods:
 	@scripts/deps --tests
 	@$(MAKE) --no-print-directory MODE=release floods-build
-	@scripts/bench-floods --seconds $(SECONDS_EACH) $(ARGS)
+	@scripts/bench-floods --seconds $(or $(SECONDS),60) $(ARGS)
 
 .PHONY: bench bench-programs
 bench-programs: build $(BUILD)/tests/bench/load $(BUILD)/tests/bench/libraft
