@@ -307,12 +307,12 @@ for i in range(int(sys.argv[3])):
 """
 
 
-def round_trips(cluster, count):
+def round_trips(cluster, count, may_break=False):
     host = cluster.addresses("n2")[0].partition(":")[0]
     done = inside(cluster, "n1", sys.executable, "-c", ROUND_TRIPS, host, str(PORT), str(count),
                   timeout=120)
     times = [float(t) for t in done.stdout.split()]
-    assert len(times) == count, done.stderr
+    assert may_break or len(times) == count, done.stderr
     return times
 
 
@@ -320,7 +320,8 @@ def test_dropped_packets_are_repeated_by_tcp_and_so_come_late(cluster):
     late = 0.19  # Linux repeats after 200 ms at the earliest.
     cluster.drop(["n1"], 0.3)
     assert cluster.faults() == [("drop", "n1", "30%")]
-    wait_for(lambda: max(round_trips(cluster, 4)) > late)
+    # Many losses in a row may end the connection.
+    wait_for(lambda: any(t > late for t in round_trips(cluster, 4, may_break=True)))
     cluster.heal()
     wait_for(lambda: max(round_trips(cluster, 20)) < late)
 
