@@ -9,8 +9,8 @@ enum {
     CONNECTION_BYTES = 1500,
     SESSION_BYTES = 32 << 10,
     RELIEF_BYTES = 2 << 20,
-    /* The buffers of connections that follow one another touch ever new pages of a heap with holes.
-     * So many are a crowd, which has gone when a sweep finds no more than so few ended. */
+    /* Many short connections leave pages resident without ever holding much at once. Give memory
+     * back after RELIEF_ENDED have ended, in the first sweep that finds few more ended. */
     RELIEF_ENDED = 256,
     CALM_ENDED_MAX = 8,
     SWEEP_MS_MAX = 1000,
