@@ -16,6 +16,7 @@
 
 #include "base/error.h"
 #include "base/memory.h"
+#include "base/scan.h"
 #include "consensus/epoch.h"
 #include "node/small_file.h"
 
@@ -140,10 +141,11 @@ static uint32_t refuse_condemned(const struct data_dir *d, char **ret_why)
 static uint32_t read_epoch(struct data_dir *d, char **ret_why)
 {
     char *text = small_file_read(d->dir, "epoch");
+    const char *at = text;
     uint32_t code = 0;
 
     d->epoch = EPOCH_FIRST;
-    if (text != NULL && sscanf(text, "%" SCNu32, &d->epoch) != 1) {
+    if (text != NULL && !scan_u32(&at, &d->epoch)) {
         code = ERROR_FILE_CORRUPT;
         *ret_why = xasprintf("%s/epoch is damaged", d->dir);
     }

@@ -5,15 +5,17 @@
 #include <stdlib.h>
 
 #include "base/log.h"
+#include "base/scan.h"
 #include "node/small_file.h"
 
 void doubt_open(struct doubt *d, const char *dir)
 {
     char *text = small_file_read(dir, "doubted");
+    const char *at = text;
 
     *d = (struct doubt){.dir = dir};
     /* A damaged file means a doubt at an unknown position: let any later confirmation settle it. */
-    if (text != NULL && (sscanf(text, "%" SCNu64, &d->position) != 1 || d->position == 0))
+    if (text != NULL && (!scan_u64(&at, &d->position) || d->position == 0))
         d->position = 1;
     free(text);
 }

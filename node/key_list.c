@@ -1,8 +1,8 @@
 #include "node/key_list.h"
 
 #include <inttypes.h>
-#include <stdio.h>
-#include <string.h>
+
+#include "base/scan.h"
 
 static const char *const standings[] = {
     [KEY_MEMBER] = "member", [KEY_FOUNDER] = "founder", [KEY_DEPARTING] = "departing"};
@@ -128,44 +128,43 @@ void key_list_write(const struct key_list *l, struct bytes *out)
     }
 }
 
-static bool entry_read(const char *line, struct key_entry *ret)
+static bool key_read(const char **at, struct key_id *ret)
 {
-    char standing[16], first[80], second[80];
-    struct key_entry e = {0};
-    int words = sscanf(line, "%15s %9" SCNu32 " %79s %79s", standing, &e.node, first, second);
+    char word[80];
 
-    if (words < 3 || e.node == 0 || !key_id_parse(first, &e.keys[0]) ||
-        (words == 4 && !key_id_parse(second, &e.keys[1])))
-        return false;
-    for (e.standing = KEY_MEMBER; strcmp(standing, standings[e.standing]) != 0; e.standing++)
-        if (e.standing == KEY_DEPARTING)
+    return scan_word(at, word, sizeof word) && key_id_parse(word, ret);
+}
+
+static bool entry_read(const char **at, struct key_entry *ret)
+{
+    *ret = (struct key_entry){.standing = KEY_MEMBER};
+    for (; !scan_text(at, standings[ret->standing]); ret->standing++)
+        if (ret->standing == KEY_DEPARTING)
             return false;
-    *ret = e;
-    return true;
+    if (!scan_text(at, " ") || !scan_u32(at, &ret->node) || ret->node == 0 || !scan_text(at, " ") ||
+        !key_read(at, &ret->keys[0]))
+        return false;
+    if (scan_text(at, " ") && !key_read(at, &ret->keys[1]))
+        return false;
+    return scan_text(at, "\n");
 }
 
 bool key_list_read(const char *text, struct key_list *ret)
 {
-    char secured[4], line[200];
+    const char *at = text;
     struct key_entry e;
-    int used = 0;
 
     *ret = (struct key_list){0};
-    if (sscanf(text, "version %9" SCNu32 " %19" SCNu64 " secured %3s retired %16" SCNx64 "%n",
-               &ret->version.epoch, &ret->version.index, secured, &ret->retired, &used) != 4 ||
-        text[used] != '\n' || (strcmp(secured, "yes") != 0 && strcmp(secured, "no") != 0))
+    if (!scan_text(&at, "version ") || !scan_u32(&at, &ret->version.epoch) ||
+        !scan_text(&at, " ") || !scan_u64(&at, &ret->version.index))
         return false;
-    ret->secured = strcmp(secured, "yes") == 0;
-    for (const char *at = text + used + 1; *at != '\0';) {
-        size_t len = strcspn(at, "\n");
-
-        if (len >= sizeof line || at[len] != '\n')
+    ret->secured = scan_text(&at, "\nsecured yes");
+    if (!ret->secured && !scan_text(&at, "\nsecured no"))
+        return false;
+    if (!scan_text(&at, "\nretired ") || !scan_hex(&at, &ret->retired) || !scan_text(&at, "\n"))
+        return false;
+    while (*at != '\0')
+        if (!entry_read(&at, &e) || !key_list_add(ret, &e))
             return false;
-        memcpy(line, at, len);
-        line[len] = '\0';
-        if (!entry_read(line, &e) || !key_list_add(ret, &e))
-            return false;
-        at += len + 1;
-    }
     return true;
 }

@@ -1,5 +1,6 @@
 #include "node/key_store.h"
 
+#include <ctype.h>
 #include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
@@ -12,6 +13,7 @@
 #include "base/error.h"
 #include "base/log.h"
 #include "base/memory.h"
+#include "base/scan.h"
 #include "node/small_file.h"
 
 enum { FILE_BYTES_MAX = 2 * KEY_LIST_BYTES_MAX + 65536 };
@@ -109,19 +111,19 @@ static char *list_text(const struct key_record *r)
 
 static bool list_parse(struct key_store *s, const char *text, struct key_record *ret)
 {
-    const char *at = strchr(text, '\n');
+    const char *at = text;
     struct key_id named;
     uint64_t checksum;
     char own[80];
-    int used = 0;
 
-    if (at == NULL || sscanf(text, "checksum %16" SCNx64, &checksum) != 1 ||
-        checksum != digest_bytes(at + 1, strlen(at + 1)) ||
-        sscanf(at + 1, "own %79s vouchers%n", own, &used) != 1 || used == 0 ||
-        at[1 + used] != ' ' || !key_id_parse(own, &named))
+    if (!scan_text(&at, "checksum ") || !scan_hex(&at, &checksum) || !scan_text(&at, "\n") ||
+        checksum != digest_bytes(at, strlen(at)))
         return false;
-    for (at += used + 2; at[0] != '\n'; at += 2) {
-        if (at[0] == '\0' || at[1] == '\0')
+    if (!scan_text(&at, "own ") || !scan_word(&at, own, sizeof own) || !key_id_parse(own, &named) ||
+        !scan_text(&at, "\nvouchers "))
+        return false;
+    for (; at[0] != '\n'; at += 2) {
+        if (!isxdigit((unsigned char)at[0]) || !isxdigit((unsigned char)at[1]))
             return false;
         uint8_t byte = (uint8_t)strtoul((char[]){at[0], at[1], '\0'}, NULL, 16);
         bytes_append(&ret->vouchers, &byte, 1);

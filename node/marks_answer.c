@@ -9,6 +9,7 @@
 #include "base/error.h"
 #include "base/log.h"
 #include "base/memory.h"
+#include "base/scan.h"
 #include "consensus/consensus.h"
 #include "net/msgpack.h"
 #include "net/rpc.h"
@@ -322,7 +323,7 @@ const char *marks_refuse(struct marks *m, uint32_t id, const char *mark)
 
     if (!mark_store_get(m->config.store, id, &known))
         return NULL;
-    if (sscanf(mark, "%" SCNu64 "-%" SCNx64, &said.count, &said.token) != 2)
+    if (!scan_u64(&mark, &said.count) || !scan_text(&mark, "-") || !scan_hex(&mark, &said.token))
         return "its mark is malformed";
     if (said.count > known.mark.count ||
         (said.count == known.mark.count && said.token == known.mark.token))

@@ -12,6 +12,7 @@
 #include "base/error.h"
 #include "base/log.h"
 #include "base/memory.h"
+#include "base/scan.h"
 #include "node/small_file.h"
 
 static const char file_name[] = "peers";
@@ -96,14 +97,14 @@ void peers_file_keep(struct peers_file *d, const struct cluster *c)
 static bool entry_read(char *line, struct peers_file_entry *ret)
 {
     char *rest = line;
-    char *end;
-    unsigned long id = strtoul(strsep(&rest, " "), &end, 10);
+    const char *number = strsep(&rest, " ");
     const char *address = rest != NULL ? strsep(&rest, " ") : NULL;
+    uint32_t id;
 
-    if (*end != '\0' || id == 0 || id > UINT32_MAX || rest == NULL || rest[0] == '\0' ||
+    if (!scan_u32(&number, &id) || *number != '\0' || id == 0 || rest == NULL || rest[0] == '\0' ||
         strlen(address) >= sizeof ret->address || strlen(rest) >= sizeof ret->name)
         return false;
-    ret->id = (uint32_t)id;
+    ret->id = id;
     strcpy(ret->address, address);
     strcpy(ret->name, rest);
     return true;

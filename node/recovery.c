@@ -12,6 +12,7 @@
 #include "base/log.h"
 #include "base/memory.h"
 #include "base/reset_mark.h"
+#include "base/scan.h"
 #include "node/data_dir.h"
 #include "node/relay.h"
 #include "node/small_file.h"
@@ -84,8 +85,11 @@ static bool read_rest(const char *text, bool *ret_valid, uint32_t *ret_lease_ms)
     *ret_valid = strcmp(text, "begun") == 0;
     if (*ret_valid)
         return true;
-    if (sscanf(text, "boot %63s until %" SCNu64 " lease %" SCNu32, boot, &until_ms, ret_lease_ms) <
-        2) /* Older programs did not write the lease. */
+    if (!scan_text(&text, "boot ") || !scan_word(&text, boot, sizeof boot) ||
+        !scan_text(&text, " until ") || !scan_u64(&text, &until_ms))
+        return false;
+    /* Older programs did not write the lease. */
+    if (scan_text(&text, " lease ") && !scan_u32(&text, ret_lease_ms))
         return false;
     boot_id(here);
     *ret_valid = strcmp(boot, here) == 0 && clock_slewed_ms() < until_ms;
@@ -95,14 +99,15 @@ static bool read_rest(const char *text, bool *ret_valid, uint32_t *ret_lease_ms)
 static uint32_t read_file(struct recovery *r, char **ret_why)
 {
     char *text = small_file_read(r->data_dir, FILE_NAME);
+    const char *at = text;
     uint32_t epoch, code = 0;
-    int rest = 0;
     bool valid = false;
 
     if (text == NULL)
         return 0;
-    if (sscanf(text, "epoch %" SCNu32 " highest %" SCNu32 " %n", &epoch, &r->highest, &rest) != 2 ||
-        !read_rest(text + rest, &valid, &r->lease_ms)) {
+    if (!scan_text(&at, "epoch ") || !scan_u32(&at, &epoch) || !scan_text(&at, " highest ") ||
+        !scan_u32(&at, &r->highest) || !scan_text(&at, " ") ||
+        !read_rest(at, &valid, &r->lease_ms)) {
         code = ERROR_INVALID_DATA;
         *ret_why =
             xasprintf("%s/%s is damaged: remove it, and call `holdfast cluster recover` again",

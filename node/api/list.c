@@ -7,6 +7,7 @@
 
 #include "base/error.h"
 #include "base/memory.h"
+#include "base/scan.h"
 #include "base/text.h"
 #include "net/msgpack.h"
 #include "node/api/private.h"
@@ -29,10 +30,8 @@ struct listing {
 
 static bool cursor_read(struct list_wish *w, const char *text)
 {
-    int end = 0;
-
-    return sscanf(text, "%" SCNu64 ".%" SCNu64 "%n", &w->group, &w->resource, &end) == 2 &&
-           text[end] == '\0';
+    return scan_u64(&text, &w->group) && scan_text(&text, ".") && scan_u64(&text, &w->resource) &&
+           *text == '\0';
 }
 
 const char *list_wish_read(struct list_wish *w, const struct value *params)

@@ -325,13 +325,30 @@ Test(keyring, a_node_that_cannot_write_its_list_restarts_secured)
 
 Test(keyring, texts_that_are_no_list_are_refused)
 {
-    static const char *const texts[] = {"", "version 1 1\nsecured perhaps\nretired 0\n",
+    static const char *const texts[] = {"",
+                                        "version 1 1\nsecured perhaps\nretired 0\n",
                                         "version 1 1\nsecured no\nretired 0",
+                                        "version-1 7\nsecured no\nretired 0\n",
+                                        "version 1 -7\nsecured no\nretired 0\n",
                                         "version 1 1\nsecured no\nretired 0\nmember 1 sha256:1\n"};
     static struct key_list list;
 
     for (size_t i = 0; i < sizeof texts / sizeof texts[0]; i++)
         cr_assert_not(key_list_read(texts[i], &list), "%s", texts[i]);
+}
+
+Test(keyring, a_list_with_the_largest_numbers_is_read_back)
+{
+    static struct key_list list = {.version = {UINT32_MAX, UINT64_MAX}, .retired = UINT64_MAX};
+    static struct key_list again;
+    struct bytes text = BYTES_INIT;
+
+    key_list_write(&list, &text);
+    bytes_append(&text, "", 1);
+    cr_assert(key_list_read((const char *)text.data, &again));
+    cr_assert(again.version.epoch == UINT32_MAX && again.version.index == UINT64_MAX);
+    cr_assert_eq(again.retired, UINT64_MAX);
+    bytes_release(&text);
 }
 
 /* A company's certificate may stay when its node is replaced, and the node gets a new id. */
