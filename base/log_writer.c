@@ -19,6 +19,8 @@
 
 enum { PIPE_BYTES = 1 << 20, BUFFER_BYTES = 1 << 16, LOOK_MS = 1, RETRY_MS = 1000 };
 
+static const uint64_t ms_ns = 1000000;
+
 /* Asks the writer to open its file anew. No log line has this byte, because control characters in
  * lines become blanks. The mark is a byte and not a line, because the pipe may also carry standard
  * error of other programs. Their output may come in pieces, and may not end with a newline. */
@@ -192,11 +194,26 @@ unmap:
     return false;
 }
 
+/* Wait for room in the pipe, for as long as the present period still allows. */
+static bool room_wait(struct log_writer *w)
+{
+    struct pollfd room = {.fd = w->pipe, .events = POLLOUT};
+    uint64_t begin_ns = clock_boot_ns();
+
+    if (begin_ns - w->period_ns >= LOG_WRITER_PERIOD_MS * ms_ns) {
+        w->period_ns = begin_ns;
+        w->waited_ns = 0;
+    }
+    int left_ms = LOG_WRITER_WAIT_MS - (int)(w->waited_ns / ms_ns);
+    bool has_room = left_ms > 0 && poll(&room, 1, left_ms) > 0;
+
+    w->waited_ns += clock_boot_ns() - begin_ns;
+    return has_room;
+}
+
 /* Pass at most PIPE_BUF bytes to the writer: the pipe takes all of them or none. */
 static bool pass_piece(struct log_writer *w, const char *text, size_t len)
 {
-    struct pollfd room = {.fd = w->pipe, .events = POLLOUT};
-
     for (;;) {
         ssize_t n = write(w->pipe, text, len);
         if (n == (ssize_t)len) {
@@ -206,7 +223,7 @@ static bool pass_piece(struct log_writer *w, const char *text, size_t len)
         }
         if (n < 0 && errno == EINTR)
             continue;
-        if (w->stuck || errno != EAGAIN || poll(&room, 1, LOG_WRITER_WAIT_MS) <= 0)
+        if (w->stuck || errno != EAGAIN || !room_wait(w))
             break;
     }
     w->stuck = true;

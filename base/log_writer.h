@@ -8,7 +8,8 @@
  * because a thread that hangs keeps its process from ending, and because the monitor must have one
  * thread only.
  *
- * Invariant: log_writer_pass() waits for LOG_WRITER_WAIT_MS at most. If a wait times out, later
+ * Invariant: all calls of log_writer_pass() together wait for LOG_WRITER_WAIT_MS at most in a
+ * period of LOG_WRITER_PERIOD_MS, also where the writer is only slow. If a wait times out, later
  * calls skip the wait, until the pipe has room again. The writer outlives the processes that pass
  * lines to it: when all of them have ended, it writes what is left, and ends. What cannot be
  * written, as on a full disk, is lost, and the log says how many lines are missing (log_file.h). */
@@ -19,13 +20,15 @@
 #include <stddef.h>
 #include <stdint.h>
 
-enum { LOG_WRITER_WAIT_MS = 20 };
+enum { LOG_WRITER_WAIT_MS = 20, LOG_WRITER_PERIOD_MS = 50 };
 
 struct log_writer {
     int pipe; /* -1: there is none. */
     struct log_writer_count *count;
     bool stuck;      /* The pipe had no room for the last lines. */
     bool reopen_due; /* log_writer_reopen() was called, and the writer does not know it yet. */
+    uint64_t period_ns; /* When the present period began. */
+    uint64_t waited_ns; /* In that period. */
 };
 
 /* Start a writer for the open file `fd`. `path` is used to reopen the file (NULL: no path). `who`

@@ -10,6 +10,7 @@
 #include <string.h>
 #include <sys/resource.h>
 #include <sys/stat.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
 #include "base/clock.h"
@@ -183,6 +184,28 @@ Test(log_writer, a_file_renamed_during_a_hang_is_opened_anew_afterwards)
     }
     log_writer_leave(&w);
     close(reader);
+}
+
+/* The reader makes room every 10 ms, so no single wait times out. */
+Test(log_writer, a_file_that_is_only_slow_is_not_waited_for_again_and_again)
+{
+    static char lines[8 << 20];
+    struct log_writer w;
+
+    cr_assert_eq(mkfifo(path, 0600), 0);
+    pid_t reader = fork();
+    if (reader == 0) {
+        for (int fd = open(path, O_RDONLY); read(fd, lines, 1 << 16) > 0;)
+            usleep(10000);
+        _exit(0);
+    }
+    int writer = open(path, O_WRONLY);
+    cr_assert(log_writer_start(&w, writer, path, "n1"));
+    close(writer);
+    memset(lines, '\n', sizeof lines);
+    cr_expect_lt(log_writer_pass(&w, lines, sizeof lines), sizeof lines / 2);
+    log_writer_leave(&w);
+    cr_assert_eq(waitpid(reader, NULL, 0), reader);
 }
 
 /* As of a failed assert. */
