@@ -211,9 +211,14 @@ enum { NEXT_TURN_MS = 1 };
  * these reports costs the nodes little more than a command with a single report. */
 void executor_act_later(struct executor *x)
 {
-    if ((x->queued > 0 || executor_has_looks(x)) && !x->closing &&
-        !uv_is_active((uv_handle_t *)&x->later))
-        uv_timer_start(&x->later, on_later, executor_has_looks(x) ? NEXT_TURN_MS : 0, 0);
+    if (x->closing || uv_is_active((uv_handle_t *)&x->later))
+        return;
+    if (executor_has_looks(x)) {
+        uv_update_time(x->later.loop); /* After a long command the timer would be due already. */
+        uv_timer_start(&x->later, on_later, NEXT_TURN_MS, 0);
+    } else if (x->queued > 0) {
+        uv_timer_start(&x->later, on_later, 0, 0);
+    }
 }
 
 /* Queue a report. Returns false if it must wait for an earlier report; the resource is looked at

@@ -16,22 +16,26 @@
 #ifndef LOOKS_A_TURN /* The simulation sets fewer, since its groups have fewer resources. */
 enum { LOOKS_A_TURN = 1024 };
 #endif
+enum { CHANGES_A_TURN = 8 * LOOKS_A_TURN }; /* Applying so many takes as long as the looks. */
 
-/* Return whether a look at resource `id` is needed. None is needed if the resource belongs to
- * another node and was never here: a lost node may have had thousands of them. */
-static bool concerns(const struct executor *x, uint64_t id, uint32_t owner)
+static enum look_kind kind_of_resource(const struct executor *x, uint32_t owner)
 {
-    return owner == x->self || executor_local(x, id) != NULL;
+    return owner == x->self ? LOOK_RESOURCE : LOOK_FOREIGN;
+}
+
+static void look_at_resource(struct executor *x, uint64_t id, enum look_kind kind)
+{
+    if (kind == LOOK_RESOURCE || executor_local(x, id) != NULL)
+        executor_look_at(x, id);
 }
 
 static void look_at_group(struct executor *x, const struct group *g)
 {
     for (unsigned i = 0; i < g->resource_count; i++)
-        if (concerns(x, g->resources[i]->id, g->owner))
-            executor_look_at(x, g->resources[i]->id);
+        look_at_resource(x, g->resources[i]->id, kind_of_resource(x, g->owner));
 }
 
-static void look_later(struct executor *x, uint64_t id, bool is_group)
+static void look_later(struct executor *x, uint64_t id, enum look_kind kind)
 {
     struct looks *l = &x->looks;
 
@@ -39,7 +43,7 @@ static void look_later(struct executor *x, uint64_t id, bool is_group)
         l->room = l->room == 0 ? 16 : 2 * l->room;
         l->items = xrealloc(l->items, l->room * sizeof *l->items);
     }
-    l->items[l->count++] = (struct look){id, is_group};
+    l->items[l->count++] = (struct look){id, kind};
 }
 
 bool executor_has_looks(const struct executor *x)
@@ -53,10 +57,11 @@ void executor_go_on_looking(struct executor *x)
 
     for (unsigned made = 0; made < LOOKS_A_TURN && executor_has_looks(x); made++) {
         struct look k = l->items[l->next++];
-        const struct group *g = k.is_group ? cluster_group(executor_state(x), k.id) : NULL;
+        const struct group *g =
+            k.kind == LOOK_GROUP ? cluster_group(executor_state(x), k.id) : NULL;
 
-        if (!k.is_group) {
-            executor_look_at(x, k.id);
+        if (k.kind != LOOK_GROUP) {
+            look_at_resource(x, k.id, k.kind);
         } else if (g != NULL) { /* Resources of a deleted group have their own events. */
             look_at_group(x, g);
             made += g->resource_count;
@@ -75,9 +80,9 @@ void executor_look_at_all(struct executor *x)
     for (const struct group *g = cluster_next_group(executor_state(x), NULL); g != NULL;
          g = cluster_next_group(executor_state(x), g))
         if (g->owner == x->self)
-            look_later(x, g->id, true);
+            look_later(x, g->id, LOOK_GROUP);
     HASH_ITER(hh, x->locals, l, next)
-    look_later(x, l->id, false);
+    look_later(x, l->id, LOOK_RESOURCE);
     executor_go_on_looking(x);
 }
 
@@ -95,15 +100,15 @@ static void look_at_groups_later(struct executor *x, uint64_t ids[], unsigned co
         qsort(ids, count, sizeof *ids, compare_ids);
     for (unsigned i = 0; i < count; i++)
         if (i == 0 || ids[i] != ids[i - 1])
-            look_later(x, ids[i], true);
+            look_later(x, ids[i], LOOK_GROUP);
 }
 
 void executor_on_command(struct executor *x)
 {
-    /* If looks still wait, this turn of the loop has already made its share of looks. One entry of
-     * the log may have hundreds of commands. */
-    bool behind = executor_has_looks(x);
     const struct cluster *c = executor_state(x);
+    /* If looks still wait, this turn of the loop has already made its share of looks: one entry of
+     * the log may have hundreds of commands. A command with many changes has used up its turn. */
+    bool behind = executor_has_looks(x) || cluster_change_count(c) > CHANGES_A_TURN;
     unsigned group_count = 0, room = 0;
     uint64_t *groups = NULL;
 
@@ -111,8 +116,8 @@ void executor_on_command(struct executor *x)
      * order of the resources' events, in which the groups of the highest priority come first. */
     for (unsigned i = 0; i < cluster_change_count(c); i++) {
         const struct event *e = cluster_change(c, i);
-        if (e->object == OBJECT_RESOURCE && concerns(x, e->id, e->node))
-            look_later(x, e->id, false);
+        if (e->object == OBJECT_RESOURCE)
+            look_later(x, e->id, kind_of_resource(x, e->node));
         if (e->object != OBJECT_GROUP || (group_count > 0 && groups[group_count - 1] == e->id))
             continue;
         if (group_count == room) {

@@ -50,7 +50,11 @@ struct queued_report {
 /* A resource to look at, or a group with all its resources. */
 struct look {
     uint64_t id;
-    bool is_group;
+    enum look_kind {
+        LOOK_RESOURCE,
+        LOOK_FOREIGN, /* A resource of another node: it needs a look only if it was here. */
+        LOOK_GROUP,
+    } kind;
 };
 
 struct looks {
