@@ -36,6 +36,19 @@ static void show_callers(const struct cli *cli, struct arena *a, const struct va
     table_release(&t);
 }
 
+static void show_never_up(struct cli *cli, const struct value *check, const char *are)
+{
+    const struct value *addresses = value_get_array(check, "never_up");
+
+    if (addresses == NULL || addresses->len == 0)
+        return;
+    fprintf(cli->io->out,
+            "These founders have never been up, and %s refused: %s\n"
+            "Their votes count, so the cluster survives fewer failures until they are up.\n"
+            "To let one into a secured cluster:  holdfast node invite NAME\n",
+            are, text_value(&cli->arena, addresses));
+}
+
 /* Print the callers that a secured cluster refuses. `are` is "would be" or "are now". */
 static void show_refused(struct cli *cli, const struct value *check, const char *are)
 {
@@ -46,6 +59,7 @@ static void show_refused(struct cli *cli, const struct value *check, const char 
     FILE *out = cli->io->out;
 
     show_unanswered(cli, a, check);
+    show_never_up(cli, check, are);
     if (callers == NULL || callers->len == 0) {
         fprintf(out, "No callers of the last %s %s refused.\n", period, are);
         return;

@@ -165,9 +165,10 @@ static void write_entry(const struct access_entry *e, const struct last_seen *se
     sink_kv_str(s, "node", seen->node);
 }
 
-static void write_list(const struct cluster *c, const struct canvass_answer *answers,
-                       unsigned count, struct sink *s)
+static void write_list(const struct api *a, const struct canvass_answer *answers, unsigned count,
+                       struct sink *s)
 {
+    const struct cluster *c = replica_cluster(a->config.replica);
     struct last_seen *seen = xcalloc(ACCESS_ENTRIES_MAX, sizeof *seen);
     const struct access_entry *first = cluster_next_access(c, NULL), *e;
     uint32_t entries = 0;

@@ -65,8 +65,7 @@ static void answer(void *data)
 
     if (!rights_refuse_now(c->api, k->request, k->method)) {
         msgpack_sink_init(&m, &result);
-        c->plan->write_answer(replica_cluster(c->api->config.replica), c->answers, c->count,
-                              &m.sink);
+        c->plan->write_answer(c->api, c->answers, c->count, &m.sink);
         rpc_reply(k->request, &result);
         bytes_release(&result);
     }

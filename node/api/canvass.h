@@ -9,7 +9,6 @@
 #include "base/value.h"
 
 struct api;
-struct cluster;
 struct request;
 
 struct canvass_answer {
@@ -21,8 +20,8 @@ struct canvass_plan {
     const char *method; /* Called on each other node, without parameters. */
     void (*write_own)(const struct api *a, struct sink *s); /* This node's answer to it. */
     /* Write the answer to the client. The results may be anything. */
-    void (*write_answer)(const struct cluster *c, const struct canvass_answer *answers,
-                         unsigned count, struct sink *s);
+    void (*write_answer)(const struct api *a, const struct canvass_answer *answers, unsigned count,
+                         struct sink *s);
 };
 
 /* Wait for a barrier as any read does, and for the canvass under way. Then ask the nodes for at

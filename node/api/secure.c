@@ -146,9 +146,30 @@ static bool lacks_key(const struct cluster *c, const struct node *n)
     return cluster_node_keys(c, n->id) == NULL && !cluster_is_vacant(c, n->id);
 }
 
-static void write_check(const struct cluster *c, const struct canvass_answer *answers,
-                        unsigned count, struct sink *s)
+/* A founder that has never been up is in raft's configuration, but not in the state. */
+static bool is_unknown_founder(const struct cluster *c, uint32_t id)
 {
+    return cluster_node(c, id) == NULL && !cluster_departed(c, id, NULL) &&
+           cluster_node_keys(c, id) == NULL;
+}
+
+static void write_never_up(const struct api *a, const struct cluster *c, struct sink *s)
+{
+    struct consensus_server server;
+    uint32_t count = 0;
+
+    for (unsigned i = 0; consensus_server_at(a->consensus, i, &server); i++)
+        count += is_unknown_founder(c, server.id);
+    sink_kv_array(s, "never_up", count);
+    for (unsigned i = 0; consensus_server_at(a->consensus, i, &server); i++)
+        if (is_unknown_founder(c, server.id))
+            sink_str(s, server.address);
+}
+
+static void write_check(const struct api *a, const struct canvass_answer *answers, unsigned count,
+                        struct sink *s)
+{
+    const struct cluster *c = replica_cluster(a->config.replica);
     uint64_t watched_ms = DAY_MS, ms;
     uint32_t without_key = 0;
     const char *discord = NULL;
@@ -162,7 +183,7 @@ static void write_check(const struct cluster *c, const struct canvass_answer *an
             watched_ms = ms;
     for (n = cluster_next_node(c, NULL); n != NULL; n = cluster_next_node(c, n))
         without_key += lacks_key(c, n);
-    sink_map(s, 7);
+    sink_map(s, 8);
     sink_kv_str(s, "discord", discord);
     sink_kv_bool(s, "secured", cluster_is_secured(c));
     write_callers(answers, count, s);
@@ -170,6 +191,7 @@ static void write_check(const struct cluster *c, const struct canvass_answer *an
     for (n = cluster_next_node(c, NULL); n != NULL; n = cluster_next_node(c, n))
         if (lacks_key(c, n))
             sink_str(s, n->name);
+    write_never_up(a, c, s);
     sink_kv_uint(s, "watched_ms", watched_ms);
     canvass_write_unanswered(answers, count, s);
 }
