@@ -251,6 +251,7 @@ static void get_done(void *arg)
 {
     struct get *g = arg;
 
+    g->port->gets--;
     g->req->cb(g->req, snapshot_read(&g->port->disk->snapshot), 0);
 }
 
@@ -262,6 +263,7 @@ static int io_snapshot_get(struct raft_io *io, struct raft_io_snapshot_get *req,
 
     req->cb = cb;
     *g = (struct get){p, req};
+    p->gets++;
     event_at(sim.now_ns + 2 * MS, p->process, get_done, g, free);
     return 0;
 }
@@ -348,8 +350,8 @@ static void io_closed(void *arg)
     struct port *p = arg;
     struct disk *d = p->disk;
 
-    /* What is being written is waited for. */
-    if (d->queue != NULL) {
+    /* raft_uv waits for what is being written or read. */
+    if (d->queue != NULL || p->gets > 0) {
         event_at(sim.now_ns + MS, p->process, io_closed, p, NULL);
         return;
     }

@@ -17,6 +17,7 @@ struct port {
     raft_io_recv_cb recv;
     struct event *next_tick;
     raft_io_close_cb closed;
+    unsigned gets; /* Snapshots that are being read. */
     struct raft_uv_transport *transport;
 };
 
