@@ -31,6 +31,9 @@ static struct {
     bool to_journal; /* Lines begin with their priority, as in sd-daemon(3). */
     struct log_writer writer;
     unsigned long lost;   /* Lines that the writer had no room for. */
+    char lost_error[LOG_LINE_BYTES]; /* The last error among them: it may say why the process ends.
+                                      */
+    size_t lost_error_len;
     struct log_loss loss; /* Lines that could not be written without a writer. */
 } process_log = {.lock = PTHREAD_MUTEX_INITIALIZER,
                  .fd = STDERR_FILENO,
@@ -161,55 +164,12 @@ static unsigned log_open_anew(void)
     return 0;
 }
 
-/* Wait until the writer process has written everything. Does not take the lock: the thread that
- * holds it may be gone. */
-static void log_wait(void)
-{
-    if (process_log.writer.pipe >= 0)
-        log_writer_wait(&process_log.writer, LOG_EXIT_MS);
-}
-
 unsigned log_reopen(void)
 {
     pthread_mutex_lock(&process_log.lock);
     unsigned code = log_open_anew();
     pthread_mutex_unlock(&process_log.lock);
     return code;
-}
-
-void log_apart(void)
-{
-    static bool waits;
-
-    pthread_mutex_lock(&process_log.lock);
-    if (log_writer_start(&process_log.writer, process_log.fd, process_log.path, process_log.who) &&
-        process_log.path != NULL)
-        log_give_away();
-    if (!waits)
-        atexit(log_wait);
-    waits = true;
-    pthread_mutex_unlock(&process_log.lock);
-}
-
-void log_exit(int status)
-{
-    log_wait();
-    _exit(status);
-}
-
-void log_close(void)
-{
-    pthread_mutex_lock(&process_log.lock);
-    if (process_log.writer.pipe >= 0) {
-        log_writer_wait(&process_log.writer, LOG_EXIT_MS);
-        log_writer_leave(&process_log.writer);
-    }
-    log_use(STDERR_FILENO);
-    free(process_log.path);
-    free(process_log.who);
-    process_log.path = NULL;
-    process_log.who = NULL;
-    pthread_mutex_unlock(&process_log.lock);
 }
 
 /* Pass lines to the writer process. If there is no writer process, write them directly. Returns how
@@ -305,8 +265,76 @@ void log_write(enum log_level level, const char *area, const char *format, ...)
     va_start(args, format);
     size_t len = log_line_format(line, level, process_log.who, area, format, args);
     va_end(args);
-    log_put_line(line, process_log.to_journal ? log_line_add_priority(line, len, level) : len);
+    if (process_log.to_journal)
+        len = log_line_add_priority(line, len, level);
+    log_put_line(line, len);
+    if (process_log.lost == 0) {
+        process_log.lost_error_len = 0;
+    } else if (level == LOG_ERROR_) {
+        memcpy(process_log.lost_error, line, len);
+        process_log.lost_error_len = len;
+    }
 unlock:
     pthread_mutex_unlock(&process_log.lock);
     errno = saved_errno;
+}
+
+/* Tell of lost lines before the end, when no later line will do it. Lock held. */
+static void log_tell_last_loss(void)
+{
+    if (process_log.lost == 0)
+        return;
+    log_out(process_log.lost_error, process_log.lost_error_len);
+    if (process_log.lost == 0 && process_log.writer.pipe >= 0)
+        log_writer_wait(&process_log.writer, LOG_EXIT_MS);
+}
+
+/* Wait until the writer process has written everything. Does not wait for the lock: the thread that
+ * holds it may be gone. */
+static void log_wait(void)
+{
+    if (process_log.writer.pipe < 0)
+        return;
+    log_writer_wait(&process_log.writer, LOG_EXIT_MS);
+    if (pthread_mutex_trylock(&process_log.lock) != 0)
+        return;
+    log_tell_last_loss();
+    pthread_mutex_unlock(&process_log.lock);
+}
+
+void log_apart(void)
+{
+    static bool waits;
+
+    pthread_mutex_lock(&process_log.lock);
+    if (log_writer_start(&process_log.writer, process_log.fd, process_log.path, process_log.who) &&
+        process_log.path != NULL)
+        log_give_away();
+    if (!waits)
+        atexit(log_wait);
+    waits = true;
+    pthread_mutex_unlock(&process_log.lock);
+}
+
+void log_exit(int status)
+{
+    log_wait();
+    _exit(status);
+}
+
+void log_close(void)
+{
+    pthread_mutex_lock(&process_log.lock);
+    if (process_log.writer.pipe >= 0) {
+        log_writer_wait(&process_log.writer, LOG_EXIT_MS);
+        log_tell_last_loss();
+    }
+    if (process_log.writer.pipe >= 0)
+        log_writer_leave(&process_log.writer);
+    log_use(STDERR_FILENO);
+    free(process_log.path);
+    free(process_log.who);
+    process_log.path = NULL;
+    process_log.who = NULL;
+    pthread_mutex_unlock(&process_log.lock);
 }

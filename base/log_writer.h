@@ -8,10 +8,10 @@
  * because a thread that hangs keeps its process from ending, and because the monitor must have one
  * thread only.
  *
- * Invariant: all calls of log_writer_pass() together wait for LOG_WRITER_WAIT_MS at most in a
- * period of LOG_WRITER_PERIOD_MS, also where the writer is only slow. If a wait times out, later
- * calls skip the wait, until the pipe has room again. The writer outlives the processes that pass
- * lines to it: when all of them have ended, it writes what is left, and ends. What cannot be
+ * Invariant: the waits that log_writer_pass() begins in a period of LOG_WRITER_PERIOD_MS last
+ * LOG_WRITER_WAIT_MS at most together, also where the writer is only slow. If a wait times out,
+ * later calls skip the wait, until the pipe has room again. The writer outlives the processes that
+ * pass lines to it: when all of them have ended, it writes what is left, and ends. What cannot be
  * written, as on a full disk, is lost, and the log says how many lines are missing (log_file.h). */
 #ifndef HOLDFAST_BASE_LOG_WRITER_H
 #define HOLDFAST_BASE_LOG_WRITER_H

@@ -208,6 +208,34 @@ Test(log_writer, a_file_that_is_only_slow_is_not_waited_for_again_and_again)
     cr_assert_eq(waitpid(reader, NULL, 0), reader);
 }
 
+Test(log_writer, the_last_error_is_not_lost_when_the_reader_is_back_before_the_end)
+{
+    static char text[4 << 20];
+    size_t len = 0;
+
+    cr_assert_eq(mkfifo(path, 0600), 0);
+    int fd = open(path, O_RDONLY | O_NONBLOCK);
+    pid_t logger = fork();
+    if (logger == 0) {
+        log_open(path, "n1", LOG_INFO_);
+        log_apart();
+        for (unsigned i = 0; i < 50000; i++)
+            log_info("test", "line %u", i);
+        log_error("test", "the reason");
+        raise(SIGSTOP);
+        log_exit(0);
+    }
+    cr_assert_eq(waitpid(logger, NULL, WUNTRACED), logger);
+    kill(logger, SIGCONT);
+    fcntl(fd, F_SETFL, 0);
+    for (ssize_t n; (n = read(fd, text + len, sizeof text - 1 - len)) > 0;)
+        len += (size_t)n;
+    cr_assert_eq(waitpid(logger, NULL, 0), logger);
+    cr_expect_not_null(strstr(text, "lines of the log are missing"));
+    cr_expect_not_null(strstr(text, "the reason"));
+    close(fd);
+}
+
 /* As of a failed assert. */
 Test(log_writer, what_goes_to_standard_error_is_in_the_new_file)
 {
