@@ -90,6 +90,23 @@ static struct voucher link_voucher(const struct link *link)
     return v;
 }
 
+static bool link_signer(const struct link *link, struct key_id *ret)
+{
+    return tls_verify(link->data, STATEMENT_BYTES, link->data + STATEMENT_BYTES,
+                      link->len - STATEMENT_BYTES, ret);
+}
+
+bool voucher_has_signer(const struct bytes *chain, const struct key_id *key)
+{
+    struct link links[VOUCHERS_MAX];
+    struct key_id signer;
+
+    for (int i = chain_split(chain->data, chain->len, links) - 1; i >= 0; i--)
+        if (link_signer(&links[i], &signer) && key_id_equal(&signer, key))
+            return true;
+    return false;
+}
+
 /* Follow the chain from `key` backwards, from each voucher to the one for its signer. So only the
  * signatures that matter are checked, and the first false one ends the search. */
 bool voucher_leads_to(const void *chain, size_t len, const struct voucher_reader *reader,
@@ -106,8 +123,7 @@ bool voucher_leads_to(const void *chain, size_t len, const struct voucher_reader
 
         if (!key_id_equal(&v.key, &wanted) || v.index <= reader->index)
             continue;
-        if (!tls_verify(links[i].data, STATEMENT_BYTES, links[i].data + STATEMENT_BYTES,
-                        links[i].len - STATEMENT_BYTES, &wanted))
+        if (!link_signer(&links[i], &wanted))
             return false;
         if (last == NULL)
             last = &links[i];

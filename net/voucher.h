@@ -30,6 +30,9 @@ struct voucher {
  * code. */
 uint32_t voucher_append(struct bytes *chain, const struct voucher *v, const struct tls_key *signer);
 
+/* Return whether `key` has signed one of the vouchers of `chain`. */
+bool voucher_has_signer(const struct bytes *chain, const struct key_id *key);
+
 /* The keys of nodes that a reader knows, as of command `index`. */
 struct voucher_reader {
     uint64_t index;

@@ -85,6 +85,9 @@ static uint32_t vouch(const struct keyring *k, const struct tls_key *next, uint3
     return code;
 }
 
+/* A node that returns to a key revives that key's voucher, and with it the key that it gives up. */
+#define FORMER_KEY "has a former key of this node, so the key that replaced it would stay good"
+
 /* The folder keeps a copy of the key of [tls]. If the files have another key at the next start, the
  * copy vouches for that one. */
 uint32_t keyring_find_own(struct keyring *k, char **ret_why)
@@ -96,8 +99,12 @@ uint32_t keyring_find_own(struct keyring *k, char **ret_why)
         return 0;
     uint32_t code = obtain(k->config, &key, ret_why);
     if (code == 0 && k->now.own != NULL && !key_id_equal(tls_key_id(key), tls_key_id(k->now.own)) &&
-        own_id_recall(k->config->data_dir, &member) && member.id != 0)
+        own_id_recall(k->config->data_dir, &member) && member.id != 0) {
+        if (voucher_has_signer(&k->now.vouchers, tls_key_id(key)))
+            log_error("keys", "%s " FORMER_KEY ": renew the certificate with a new key",
+                      k->config->tls.key);
         code = vouch(k, key, member.id, &k->now.vouchers, ret_why);
+    }
     if (code != 0) {
         tls_key_drop(key);
         return code == ERROR_FILE_CORRUPT ? ERROR_INVALID_DATA : code; /* The folder is good. */
@@ -166,6 +173,11 @@ static uint32_t rekey_vouch(const struct keyring *k, struct rekey *r)
     uint32_t self = config_self(k->config)->id;
     const struct key_entry *e = key_list_find(&k->now.list, self);
 
+    if (voucher_has_signer(&r->vouchers, tls_key_id(r->key))) {
+        r->why =
+            xasprintf("%s " FORMER_KEY ": get a certificate for a new key", k->config->tls.key);
+        return ERROR_INVALID_DATA;
+    }
     if (e == NULL || key_id_equal(&e->keys[0], tls_key_id(k->now.own)))
         return vouch(k, r->key, self, &r->vouchers, &r->why);
     r->why = xstrdup("the cluster has not listed this node's last change of key yet: try again "

@@ -59,6 +59,16 @@ Test(voucher, a_chain_leads_from_a_known_key_only)
     cr_assert_not(believes(0, 9, 5), "nobody vouches for the signer");
 }
 
+Test(voucher, only_keys_that_have_vouched_are_signers)
+{
+    cr_assert_not(voucher_has_signer(&chain, tls_key_id(keys[0])));
+    vouch(0, 1, 10);
+    vouch(1, 2, 20);
+    cr_assert(voucher_has_signer(&chain, tls_key_id(keys[0])));
+    cr_assert(voucher_has_signer(&chain, tls_key_id(keys[1])));
+    cr_assert_not(voucher_has_signer(&chain, tls_key_id(keys[2])));
+}
+
 Test(voucher, a_changed_or_cut_chain_leads_nowhere)
 {
     size_t len;

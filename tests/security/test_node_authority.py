@@ -179,3 +179,17 @@ def test_a_cluster_is_not_secured_while_its_nodes_would_refuse_each_other():
         c.cli("n1", "cluster", "secure")
         c.cli("n3", "group", "create", "web")
         assert lives(c) == before
+
+
+def test_a_node_does_not_go_back_to_a_former_key():
+    with Keyed() as c:
+        equip(c)
+        c.start()
+        wait_for_tls(c)
+        former = {file: file.read_bytes() for file in (c.dir / "n2.key", c.dir / "n2.pem")}
+        issue(c.dir, "n2")
+        c.cli("n1", "node", "rekey", "n2")
+        wait_for(lambda: is_listed(c, "n2"), 30)
+        for file, content in former.items():
+            file.write_bytes(content)
+        assert "a former key of this node" in c.cli("n1", "node", "rekey", "n2", check=False).stderr
