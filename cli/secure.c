@@ -43,10 +43,12 @@ static void show_never_up(struct cli *cli, const struct value *check, const char
     if (addresses == NULL || addresses->len == 0)
         return;
     fprintf(cli->io->out,
-            "These founders have never been up, and %s refused: %s\n"
+            "These founders have never been up: %s\n"
+            "They %s refused, unless they have the founders' secret or a company's certificate.\n"
             "Their votes count, so the cluster survives fewer failures until they are up.\n"
-            "To let one into a secured cluster:  holdfast node invite NAME\n",
-            are, text_value(&cli->arena, addresses));
+            "To let one in:   holdfast node invite NAME\n"
+            "To give one up:  holdfast node evict NAME\n",
+            text_value(&cli->arena, addresses), are);
 }
 
 /* Print the callers that a secured cluster refuses. `are` is "would be" or "are now". */

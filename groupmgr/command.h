@@ -219,6 +219,9 @@ struct command {
         } resume;
         struct {            /* NODE_EVICT. */
             uint32_t flags; /* enum node_evict_flags. */
+            /* Not 0: the id of a founder that has never been up, so that the state has no node of
+             * that name. Needs ACCESS_LEVEL. */
+            uint32_t founder;
         } evict;
 
         struct {            /* CLUSTER_INIT, CLUSTER_LEVEL. */

@@ -101,7 +101,7 @@ static bool is_up(const struct members *m, uint32_t id, enum voter_role role, co
 }
 
 /* Return whether server `id` is a founder that has never been up, and a node has joined at its
- * address. The state does not know such a founder, so nobody can evict it. */
+ * address. */
 static bool is_displaced(const struct members *m, uint32_t id)
 {
     const struct cluster *c = replica_cluster(m->replica);
@@ -259,6 +259,22 @@ static void tell_removed(struct members *m)
     }
 }
 
+/* Evict the founders that have a listed key, but were displaced from the configuration before they
+ * had ever been up. Their keys would stay good for ever. */
+static void evict_displaced(struct members *m)
+{
+    const struct cluster *c = replica_cluster(m->replica);
+
+    for (const struct node_keys *k = cluster_next_node_keys(c, NULL);
+         k != NULL && !m->removed_under_way; k = cluster_next_node_keys(c, k)) {
+        if (cluster_node(c, k->node) != NULL || consensus_address(m->consensus, k->node) != NULL)
+            continue;
+        struct command cmd = {.kind = COMMAND_NODE_EVICT, .evict.founder = k->node};
+        m->removed_under_way = true;
+        relay_change(m->relay, &cmd, REMOVED_TIMEOUT_MS, removed_done, m);
+    }
+}
+
 /* Get how to choose voters now. A new leader first waits for the length of a lease: until then it
  * has not seen for itself which nodes are up. */
 static enum voters_mode mode_of(const struct members *m, uint64_t now)
@@ -294,6 +310,7 @@ static void lead(struct members *m, uint64_t now)
     if (consensus_is_changing(m->consensus))
         return;
     tell_removed(m);
+    evict_displaced(m);
     unsigned count = gather(m, servers);
     struct voter_change change = voters_next(servers, count, mode_of(m, now));
     if (voters_are_changed(servers, count, &change)) {

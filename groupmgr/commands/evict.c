@@ -19,6 +19,7 @@
 #include "groupmgr/state/decision.h"
 #include "groupmgr/state/departed.h"
 #include "groupmgr/state/digest.h"
+#include "groupmgr/state/level.h"
 #include "groupmgr/state/predicates.h"
 #include "groupmgr/state/property.h"
 #include "groupmgr/state/refuse.h"
@@ -245,9 +246,27 @@ void members_review(struct cluster *c)
 
 /* ------------------------------------------------------------------ evict */
 
+/* A founder that has never been up owns nothing. But it has a vote, and may have a listed key. */
+static uint32_t founder_evict(struct cluster *c, uint32_t id, struct reply *reply)
+{
+    if (c->level < ACCESS_LEVEL || id > NODES_MAX || departed_find(c, id) != NULL)
+        return refuse(reply, ERROR_CLUSTER_NODE_NOT_FOUND, "founder %u", id);
+    if (find_node(c, id) != NULL)
+        return refuse(reply, ERROR_INVALID_STATE, "it has come up meanwhile: try again");
+    node_id_note(c, id);
+    departed_add(c, id, false);
+    access_event(c, CAUSE_KEYS_CHANGED, "founder %u has never been up, and is evicted", id);
+    access_forget_node(c, id);
+    access_changed(c); /* Even without a key: the founders' secret must not claim this id. */
+    return 0;
+}
+
 uint32_t apply_node_evict(struct cluster *c, const struct command *cmd, struct reply *reply)
 {
     struct node_record *n = NULL;
+
+    if (cmd->evict.founder != 0)
+        return founder_evict(c, cmd->evict.founder, reply);
     uint32_t code = evict_check(c, cmd, reply, &n);
 
     if (code != 0)

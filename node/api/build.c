@@ -9,6 +9,8 @@
 #include "node/api/build.h"
 #include "node/api/private.h"
 #include "node/api/secrets.h"
+#include "node/config.h"
+#include "node/replica.h"
 
 /* Limit for all properties of a call. It leaves room in the frame for the rest of the message. */
 enum { CALL_TEXT_BYTES_MAX = (4 << 20) - (64 << 10) };
@@ -301,11 +303,33 @@ uint32_t build_resume(struct building *b)
     return code != 0 ? code : build_named(b);
 }
 
+/* Get the id of the founder `name` if it has never been up; else 0. Only `peers` has its name. */
+static uint32_t absent_founder_id(const struct api *a, const char *name)
+{
+    const struct cluster *c = replica_cluster(a->config.replica);
+    const struct config *file = a->config.file;
+
+    if (name == NULL || cluster_level(c) < ACCESS_LEVEL || cluster_node_by_name(c, name) != NULL)
+        return 0;
+    for (unsigned i = 0; i < file->peer_count; i++) {
+        const struct config_peer *p = &file->peers[i];
+        uint32_t id = p->id != 0 ? p->id : p->founder_id;
+        const char *address = consensus_address(a->consensus, id);
+
+        if (name_equal(p->name, name) && address != NULL && strcmp(address, p->address) == 0 &&
+            cluster_node(c, id) == NULL && !cluster_departed(c, id, NULL))
+            return id;
+    }
+    return 0;
+}
+
 uint32_t build_evict(struct building *b)
 {
     uint32_t code = take_flags(b, &b->cmd.evict.flags);
 
     build_named(b);
+    if ((b->cmd.evict.flags & ~(uint32_t)NODE_EVICT_FORCE) == 0)
+        b->cmd.evict.founder = absent_founder_id(b->api, b->cmd.name);
     if (!b->rehearses) /* A rehearsal shows no warnings. */
         build_warn_of_secrets(b);
     return code;

@@ -19,13 +19,35 @@
 
 enum { DAY_MS = 24 * 3600 * 1000, CALLERS_MAX = 1000, DISCORD_BYTES_MAX = 600 };
 
+/* Find a node whose data is lost and whose vote still counts. The state lists no key for it, and
+ * does not know whether it has left raft's configuration. */
+static const struct node *vacant_voter(const struct api *a)
+{
+    const struct cluster *c = replica_cluster(a->config.replica);
+
+    for (const struct node *n = cluster_next_node(c, NULL); n != NULL; n = cluster_next_node(c, n))
+        if (!cluster_is_secured(c) && cluster_is_vacant(c, n->id) &&
+            consensus_address(a->consensus, n->id) != NULL)
+            return n;
+    return NULL;
+}
+
 uint32_t build_secure(struct building *b)
 {
+    const struct node *vacant = vacant_voter(b->api);
+
     if (value_is_true(b->params, "check")) {
         snprintf(b->fault, sizeof b->fault, "`check` changes nothing, and does not go with `off`");
         return ERROR_INVALID_PARAMETER;
     }
     b->cmd.secure.on = !value_is_true(b->params, "off");
+    if (b->cmd.secure.on && vacant != NULL) {
+        snprintf(b->fault, sizeof b->fault,
+                 "%.60s is being replaced, and the others may still need its vote: try again when "
+                 "it has left",
+                 vacant->name);
+        return ERROR_INVALID_STATE;
+    }
     return 0;
 }
 

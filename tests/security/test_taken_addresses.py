@@ -22,17 +22,6 @@ def test_a_founder_that_has_never_been_up_is_invited_and_votes():
         assert "is removed: it is a founder that has never been up" in s.log("n1") + s.log("n2")
 
 
-def test_securing_names_the_founder_that_it_shuts_out():
-    with Site() as s:
-        for name in ("n1", "n2"):
-            s.found(name, THREE, s.secret())
-        s.wait_until_up("n1", "n2")
-        s.ask("n1", "cluster", "secure", "--off")
-        assert s.ask("n1", "cluster", "secure", "--check")["never_up"] == [s.address("n3")]
-        said = s.on("n1", "cluster", "secure")
-        assert f"never been up, and are now refused: {s.address('n3')}" in said
-
-
 def test_a_node_joins_at_the_address_that_a_member_has_left():
     with Site() as s:
         for name in THREE:

@@ -1,0 +1,100 @@
+"""Voters that the state has no living node for: founders that have never been up, and nodes whose
+data is lost."""
+
+import contextlib
+import os
+import re
+import shutil
+import signal
+
+import pytest
+from harness import wait_for
+from keyed import Refused, Rpc, Tls
+from machines_here import Site
+
+THREE = ["n1", "n2", "n3"]
+FOUR = [*THREE, "n4"]
+EVICT_TO_REPLACE = 3
+
+
+def keys_of(s, name):
+    path = s.dir / name / "keys" / "list"
+    return path.read_text() if path.exists() else ""
+
+
+def found_without_n3(s):
+    """n3 proves the secret to n1, and dies before there is a majority."""
+    for name in ("n1", "n3"):
+        s.found(name, FOUR, s.secret())
+    wait_for(lambda: "founder 3" in keys_of(s, "n1") and "founder 1" in keys_of(s, "n3"))
+    s.kill("n3")
+    for name in ("n2", "n4"):
+        s.found(name, FOUR, s.secret())
+    s.wait_until_up("n1", "n2", "n4")
+    wait_for(lambda: "member 3" in keys_of(s, "n1"))
+    shutil.move(s.dir / "n3", s.dir / "stolen")
+    s.config("n3").unlink()
+    call_with_stolen_key(s)
+
+
+def call_with_stolen_key(s):
+    tls = Tls.of_key(s.dir / "stolen" / "keys")
+    with contextlib.closing(Rpc(("127.0.0.1", s.ports["n1"]), tls=tls)) as rpc:
+        rpc.call("peer.hello", cluster="site", id=3, to=1,
+                 disk=(s.dir / "stolen" / "identity").read_text().strip())
+
+
+def expect_revoked(s):
+    wait_for(lambda: " 3 sha256" not in keys_of(s, "n1"))
+    with pytest.raises(Refused):
+        call_with_stolen_key(s)
+
+
+def test_evicting_a_founder_that_has_never_been_up_takes_its_key_and_its_vote():
+    with Site() as s:
+        found_without_n3(s)
+        s.on("n1", "node", "evict", "n3")
+        expect_revoked(s)
+        assert "is removed" in "".join(s.log(name) for name in ("n1", "n2", "n4"))
+        assert "5042" in s.on("n1", "node", "evict", "n3", status=None)
+
+
+def test_a_founder_loses_its_key_when_a_node_joins_at_its_address():
+    with Site() as s:
+        found_without_n3(s)
+        s.run("node", "join", s.token("n1", "node", "n3"), *s.place("n3"), "--no-start")
+        s.start("n3")
+        s.wait_until_up("n3")
+        expect_revoked(s)
+
+
+def test_securing_names_the_founder_that_has_never_been_up():
+    with Site() as s:
+        for name in ("n1", "n2"):
+            s.found(name, THREE, s.secret())
+        s.wait_until_up("n1", "n2")
+        s.ask("n1", "cluster", "secure", "--off")
+        assert s.ask("n1", "cluster", "secure", "--check")["never_up"] == [s.address("n3")]
+        assert f"never been up: {s.address('n3')}" in s.on("n1", "cluster", "secure")
+
+
+def test_securing_waits_for_a_replaced_node_whose_vote_is_needed():
+    with Site() as s:
+        (s.dir / "n3" / "keys" / "list.new").mkdir(parents=True)  # So n3 announces no key.
+        for name in THREE:
+            s.found(name, THREE, "")
+        s.wait_until_up(*THREE)
+        wait_for(lambda: all(s.ask("n1", "node", "show", n)["keys"] for n in ("n1", "n2")))
+        s.kill("n3")
+        wait_for(lambda: s.ask("n1", "node", "show", "n3")["state"] == "Down")
+        n2 = s.processes("n2")
+        with contextlib.closing(Rpc(("127.0.0.1", s.ports["n1"]))) as rpc:
+            rpc.call("node.evict", name="n3", flags=EVICT_TO_REPLACE)
+            for pid in n2:
+                os.kill(pid, signal.SIGKILL)
+        s.kill("n2")
+        s.start("n3")
+        wait_for(lambda: re.search("must go on voting|n3 is removed", s.log("n1") + s.log("n2")))
+        if "must go on voting" not in s.log("n1"):
+            pytest.skip("n3 lost its vote before n2 was killed")
+        assert "n3 is being replaced" in s.on("n1", "cluster", "secure", status=None)
