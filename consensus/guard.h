@@ -142,6 +142,10 @@
  * 31. A leader's entry can contradict a committed one if voters have forgotten. libraft then frees
  *    the message's entries twice (legacy.c, recvCb), or goes on as if nothing had happened. The
  *    guard ends the process, and says why.
+ * 32. A leader learns from a rejected heartbeat that its snapshot has not arrived. If it has taken
+ *    a newer one meanwhile, it ignores the rejection (progress.c, progressMaybeDecrement), and
+ * waits for its time-out of 5 s. Nothing is committed for that long if the follower's vote is
+ * needed. Therefore such a rejection shortens the time-out, until the next snapshot is read.
  *
  * Loop thread only. */
 #ifndef HOLDFAST_CONSENSUS_GUARD_H

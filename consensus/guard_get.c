@@ -1,4 +1,4 @@
-/* The guard's part for reading snapshots that followers are to be sent: guard.h, 15 and 29. */
+/* The guard's part for reading snapshots that followers are to be sent: guard.h, 15, 29 and 32. */
 #include <assert.h>
 #include <stdlib.h>
 
@@ -140,12 +140,26 @@ void guard_go_on_getting(struct guard *g, bool all)
     }
 }
 
+void guard_hurry_snapshot(struct guard *g, const struct raft_append_entries_result *result)
+{
+    struct raft *r = g->io->data;
+
+    if (result->rejected == 0 || result->last_log_index >= r->trail.snapshot.index ||
+        result->last_log_index > r->trail.offset || g->install_ms != 0)
+        return;
+    g->install_ms = r->install_snapshot_timeout;
+    raft_set_install_snapshot_timeout(r, r->heartbeat_timeout);
+}
+
 int guard_snapshot_get(struct raft_io *io, struct raft_io_snapshot_get *req,
                        raft_io_snapshot_get_cb cb)
 {
     struct guard *g = guard_of(io);
     struct guarded_get *get = xcalloc(1, sizeof *get);
 
+    if (g->install_ms != 0)
+        raft_set_install_snapshot_timeout(io->data, g->install_ms);
+    g->install_ms = 0;
     *get = (struct guarded_get){.user = req, .cb = cb, .guard = g};
     get->req.data = get;
     *g->gets_tail = get;

@@ -196,6 +196,7 @@ static void hear_result(struct guard *g, const struct raft_io *io, const struct 
     struct raft *r = io->data;
 
     resend_heard(&g->resend, m->server_id, clock_boot_ms());
+    guard_hurry_snapshot(g, &m->append_entries_result);
     if (g->reached != NULL && raft_state(r) == RAFT_LEADER &&
         m->append_entries_result.term == raft_current_term(r))
         tell_reach(g, m->server_id, &m->append_entries_result);

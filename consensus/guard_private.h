@@ -78,6 +78,7 @@ struct guard {
     struct guarded_get *gets, **gets_tail; /* Reads of snapshots for followers that wait. */
     bool getting;                          /* A snapshot is being read. */
     uint64_t get_next_ms;                  /* Earliest time to begin the next read. */
+    unsigned install_ms; /* Raft's time-out for snapshots while it is shortened; else 0. */
     bool (*checking)(const struct raft_buffer *image, void *data);
     void *check_data;
     struct guarded_get *checked; /* Read that a thread is checking; NULL: none. */
@@ -133,6 +134,8 @@ int guard_snapshot_get(struct raft_io *io, struct raft_io_snapshot_get *req,
                        raft_io_snapshot_get_cb cb);
 /* Read the next snapshot for a follower if it is time; `all`: read all that wait, at once. */
 void guard_go_on_getting(struct guard *g, bool all);
+/* Have a leader send its snapshot again soon, if `result` shows that a follower lacks it. */
+void guard_hurry_snapshot(struct guard *g, const struct raft_append_entries_result *result);
 
 /* ------------------------------------------------------------- guard_commit.c */
 
