@@ -12,6 +12,21 @@ static const char *refuse_peer(uint32_t id, const char *disk, void *data)
     return c->callbacks.refuse_peer(id, disk, c->data);
 }
 
+static const char *disk_of(uint32_t id, void *data)
+{
+    const struct consensus *c = data;
+
+    return c->callbacks.disk_of != NULL ? c->callbacks.disk_of(id, c->data) : NULL;
+}
+
+static void known_by(uint32_t id, const char *disk, void *data)
+{
+    const struct consensus *c = data;
+
+    if (c->callbacks.known_by != NULL)
+        c->callbacks.known_by(id, disk, c->data);
+}
+
 static void outlived(const char *message, void *data)
 {
     const struct consensus *c = data;
@@ -113,6 +128,8 @@ struct transport *connections_open(struct consensus *c, const struct consensus_c
         .wants_snapshot = wants_snapshot,
         .send_detached = send_detached,
         .refuse_peer = refuse_peer,
+        .disk_of = disk_of,
+        .known_by = known_by,
         .origin = own_origin,
         .mark = own_mark,
         .refuse_mark = refuse_mark,

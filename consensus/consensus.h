@@ -89,6 +89,11 @@ struct consensus_callbacks {
     /* Check whether node `id`, whose data directory is `disk`, may take part. Returns NULL if so,
      * else the reason. Called for every connection, in both directions. */
     const char *(*refuse_peer)(uint32_t id, const char *disk, void *data);
+    /* Get the data directory that server `id` has, or NULL if it is not known. May be NULL. */
+    const char *(*disk_of)(uint32_t id, void *data);
+    /* Called before refuse_peer() if the caller has named this node's data directory. May be
+     * NULL. */
+    void (*known_by)(uint32_t id, const char *disk, void *data);
     /* Get the cluster's origin, which distinguishes two clusters that have the same founders:
      * founders.h. May be NULL. */
     uint64_t (*origin)(void *data);

@@ -1,5 +1,7 @@
 #include "consensus/handshake.h"
 
+#include <string.h>
+
 #include "base/config_text.h"
 #include "base/error.h"
 #include "consensus/epoch.h"
@@ -32,10 +34,13 @@ static void write_self(const struct transport_config *c, uint32_t more, struct s
 
 void handshake_write_call(const struct transport_config *c, uint32_t to, struct bytes *out)
 {
+    const char *to_disk = c->disk_of != NULL ? c->disk_of(to, c->data) : NULL;
     struct msgpack_sink m;
 
     msgpack_sink_init(&m, out);
-    write_self(c, 6, &m.sink);
+    write_self(c, to_disk != NULL ? 7 : 6, &m.sink);
+    if (to_disk != NULL)
+        sink_kv_str(&m.sink, "to_disk", to_disk);
     sink_kv_uint(&m.sink, "wire", WIRE_RPC);
     sink_kv_str(&m.sink, "cluster", c->cluster);
     sink_kv_uint(&m.sink, "epoch", c->epoch);
@@ -102,6 +107,14 @@ const char *handshake_answer_fault(const struct transport_config *c, uint32_t to
     return fault != NULL ? fault : origin_fault(c, result);
 }
 
+static bool knows_own_disk(const struct transport_config *c, const struct value *params)
+{
+    const char *to_disk;
+
+    return value_get_str(params, "to_disk", TEXT_BYTES_MAX, &to_disk) &&
+           strcmp(to_disk, c->disk) == 0;
+}
+
 /* Judge a caller that belongs to this cluster and epoch, if what it says is true. The key comes
  * first: the other callbacks may note what they are told. */
 static uint32_t judge_member(const struct transport_config *c, uint32_t id, const char *disk,
@@ -114,6 +127,8 @@ static uint32_t judge_member(const struct transport_config *c, uint32_t id, cons
     *ret_fault = mark_fault(c, id, params);
     if (*ret_fault != NULL)
         return ERROR_CLUSTER_NODE_NOT_MEMBER; /* With this code, the other node ends. */
+    if (c->known_by != NULL && knows_own_disk(c, params))
+        c->known_by(id, disk, c->data);
     *ret_fault = c->refuse_peer(id, disk, c->data);
     if (*ret_fault == NULL)
         *ret_fault = origin_fault(c, params);

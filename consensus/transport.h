@@ -48,6 +48,9 @@ struct transport_config {
     int (*send_detached)(struct raft_io_send *req, const struct raft_message *message,
                          raft_io_send_cb cb, void *data);
     const char *(*refuse_peer)(uint32_t id, const char *disk, void *data);
+    /* See consensus_callbacks for these two. May be NULL. */
+    const char *(*disk_of)(uint32_t id, void *data);
+    void (*known_by)(uint32_t id, const char *disk, void *data);
     uint64_t (*origin)(void *data); /* See founders.h. NULL: none. */
     /* See consensus_callbacks for these three. NULL: no marks. */
     const char *(*mark)(void *data);

@@ -64,6 +64,10 @@ struct daemon {
     struct credential credential;
     struct founding *founding;
     struct joined joined;
+    struct {
+        uint32_t id;
+        char disk[DISK_BYTES_MAX];
+    } known_by;              /* The last node that called and named this node's data folder. */
     struct node_label label; /* Last result of daemon_label_of(). */
     struct recovery recovery;
     struct doubt doubt;

@@ -1,5 +1,6 @@
 /* The daemon's callbacks for its connections to other nodes: which address to dial, which nodes to
  * refuse, and how the marks (marks.h) affect the connections. */
+#include <stdio.h>
 #include <string.h>
 
 #include "base/log.h"
@@ -40,11 +41,29 @@ static bool has_log(const struct daemon *d)
     return d->consensus != NULL && consensus_highest_id(d->consensus) != 0;
 }
 
-/* A node that joined after this one may lead before this one has its first entry. In a secured
- * cluster its key, which each connection must show as well, proves that it is a member. */
-static bool has_joined_later(const struct daemon *d, uint32_t id)
+const char *daemon_disk_of(uint32_t id, void *data)
 {
-    return id > d->self && keyring_is_secured(d->keyring);
+    const struct daemon *d = data;
+    const struct node *n = cluster_node(replica_cluster(d->replica), id);
+
+    return n != NULL ? n->disk : NULL;
+}
+
+void daemon_on_known_by(uint32_t id, const char *disk, void *data)
+{
+    struct daemon *d = data;
+
+    d->known_by.id = id;
+    snprintf(d->known_by.disk, sizeof d->known_by.disk, "%s", disk);
+}
+
+/* A node that joined after this one may lead before this one has its first entry. In a secured
+ * cluster its key, which each connection must show as well, proves that it is a member. In an open
+ * one it names this node's data folder, which only the cluster that this node joined knows. */
+static bool has_joined_later(const struct daemon *d, uint32_t id, const char *disk)
+{
+    return id > d->self && (keyring_is_secured(d->keyring) ||
+                            (id == d->known_by.id && strcmp(disk, d->known_by.disk) == 0));
 }
 
 const char *daemon_refuse_peer(uint32_t id, const char *disk, void *data)
@@ -59,7 +78,7 @@ const char *daemon_refuse_peer(uint32_t id, const char *disk, void *data)
      * node with a log also accepts other nodes. After a start its state is empty until there is a
      * leader, and the only members that are left may have joined later than this node. */
     if (cluster_index(replica_cluster(d->replica)) == 0 && d->joined.count > 0 && !has_log(d) &&
-        !own_id_admits(&d->joined, id, disk) && !has_joined_later(d, id))
+        !own_id_admits(&d->joined, id, disk) && !has_joined_later(d, id, disk))
         return "it is not one of the members that let this node join";
     /* For a node that is to be replaced, the state does not say which data folder it has. */
     bool known = cluster_is_vacant(replica_cluster(d->replica), id)

@@ -29,6 +29,9 @@ const char *daemon_address_of(uint32_t id, void *data);
 const char *daemon_label_of(uint32_t id, void *data);
 /* Get the reason for refusing node `id`, or NULL if it is accepted. */
 const char *daemon_refuse_peer(uint32_t id, const char *disk, void *data);
+/* See consensus_callbacks.disk_of and .known_by. */
+const char *daemon_disk_of(uint32_t id, void *data);
+void daemon_on_known_by(uint32_t id, const char *disk, void *data);
 /* See consensus_callbacks.key_for, .vouchers and .refuse_key. */
 struct tls_key *daemon_key_for(uint32_t id, void *data);
 const struct bytes *daemon_vouchers(void *data);

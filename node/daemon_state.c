@@ -171,6 +171,8 @@ const struct consensus_callbacks daemon_consensus_callbacks = {.apply = on_apply
                                                                .setback_ms = setback_ms,
                                                                .leadership = on_leadership,
                                                                .refuse_peer = daemon_refuse_peer,
+                                                               .disk_of = daemon_disk_of,
+                                                               .known_by = daemon_on_known_by,
                                                                .reached = daemon_on_reached,
                                                                .mark = daemon_own_mark,
                                                                .refuse_mark = daemon_refuse_mark,

@@ -162,8 +162,8 @@ static const struct method methods[] = {
     CALL("identity.prove", NONE, READS, SERVE(prove), CLAIM),
     CALL("user.join", NONE, CHANGES, SERVE(user_join), BYTES("invitation"), BYTES("proof")),
 
-    CALL("raft.connect", STRANGER, READS, SERVE(raft), SPEAKER, TEXT("mark"), BYTES("vouchers"),
-         INTEGER("wire")),
+    CALL("raft.connect", STRANGER, READS, SERVE(raft), SPEAKER, TEXT("to_disk"), TEXT("mark"),
+         BYTES("vouchers"), INTEGER("wire")),
     CALL("peer.hello", STRANGER, READS, SERVE(hello), SPEAKER, INTEGER("lease_ms"),
          INTEGER("election_ms"), INTEGER("level"), INTEGER("level_min"), TEXT("version"),
          BYTES("vouchers"), INTEGER("keys_epoch"), INTEGER("keys_index"),
