@@ -138,6 +138,25 @@ Test(access, founders_with_keys_have_a_limit)
     world_teardown(&w);
 }
 
+Test(access, an_evicted_founder_has_no_key_and_gets_none)
+{
+    struct command keys = {.kind = COMMAND_NODE_KEYS, .node_keys.node = 3};
+    struct command evict = {.kind = COMMAND_NODE_EVICT, .evict.founder = 1};
+    struct world w;
+
+    world_setup(&w, "A");
+    keys.node_keys.keys[0] = draft_key(3);
+    check_code(world_apply(&w, &keys), 0);
+    check_code(world_apply(&w, &evict), ERROR_INVALID_STATE);
+    evict.evict.founder = 3;
+    check_code(world_apply(&w, &evict), 0);
+    cr_assert_null(cluster_node_keys(w.cluster, 3));
+    check_code(world_apply(&w, &keys), ERROR_CLUSTER_NODE_NOT_MEMBER);
+    check_code(world_apply(&w, &evict), ERROR_CLUSTER_NODE_NOT_FOUND);
+    check_restored(&w);
+    world_teardown(&w);
+}
+
 Test(access, refused_authors_leave_half_of_the_sessions)
 {
     struct command cmd = {.kind = COMMAND_GROUP_ONLINE, .name = "db", .seq = 1};

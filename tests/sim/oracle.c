@@ -218,7 +218,8 @@ static void follow_members(const struct cluster *c, const struct command *cmd)
 {
     const struct node *n;
 
-    if (cmd->kind == COMMAND_NODE_EVICT) {
+    /* A leader evicts a displaced founder by its id: that machine has a new folder by then. */
+    if (cmd->kind == COMMAND_NODE_EVICT && (cmd->evict.founder == 0 || cmd->name != NULL)) {
         struct machine *m = cmd->name == NULL ? NULL : machine_of((uint32_t)atoi(cmd->name + 1));
         if (m == NULL) {
             fail("%s is evicted, and there is no such machine", cmd->name);
