@@ -86,7 +86,7 @@ static const struct field *const fields_of[COMMAND_KIND_END] = {
     [COMMAND_NODE_PAUSE] = FIELDS(
         FIELD("other", pause.target), FIELD("drain", pause.drain), FIELD("flags", pause.flags)),
     [COMMAND_NODE_RESUME] = FIELDS(FIELD("flags", resume.failback)),
-    [COMMAND_NODE_EVICT] = FIELDS(FIELD("flags", evict.flags), FIELD("node", evict.founder)),
+    [COMMAND_NODE_EVICT] = FIELDS(FIELD("flags", evict.flags), FIELD("founder", evict.founder)),
 
     [COMMAND_CLUSTER_INIT] = FIELDS(
         FIELD("level", cluster.level), FIELD("secured", cluster.secured)),
