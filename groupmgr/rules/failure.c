@@ -132,16 +132,30 @@ static void restart_plan(struct cluster *c, struct resource_record *r)
         timer_set_in(c, &r->restart, delay_ms);
 }
 
+/* Return whether `r` must not start where its group is: its possible owners were changed after it
+ * had failed there, or the node has lost its type. */
+static bool is_excluded_here(const struct cluster *c, const struct resource_record *r)
+{
+    return c->level >= ABLE_NODES_LEVEL && !resource_may_start_here(r);
+}
+
+/* A retry that can start nothing plans the next one at once. Without a delay that one would be due
+ * in the same command, which would never end. */
+enum { EXCLUDED_RETRY_MS_MIN = 1000 };
+
 /* Plan a retry of `r`, because no restart or failover is left. The retry will reset all
  * counters. */
 static void retry_plan(struct cluster *c, struct resource_record *r)
 {
     const struct resource *res = &r->resource;
     bool sooner = res->retry_period_ms < res->restart_period_ms;
+    uint32_t delay_ms = sooner ? res->restart_period_ms : res->retry_period_ms;
 
     assert(res->state == RESOURCE_FAILED && r->plan == PLAN_NONE && res->restart_at_ms == 0);
+    if (delay_ms < EXCLUDED_RETRY_MS_MIN && is_excluded_here(c, r))
+        delay_ms = EXCLUDED_RETRY_MS_MIN;
     if (res->retry_period_ms != PERIOD_ENDLESS)
-        timer_set_in(c, &r->retry, sooner ? res->restart_period_ms : res->retry_period_ms);
+        timer_set_in(c, &r->retry, delay_ms);
 }
 
 /* Record what is done about the failure of `r`, or why nothing is. */
@@ -165,13 +179,6 @@ static enum cause fail_over(struct cluster *c, struct group_record *g)
     assert(taken);
     transfer_begin(c, g, OPERATION_FAILOVER, &d, CAUSE_FAILOVER);
     return CAUSE_FAILOVER;
-}
-
-/* Return whether `r` must not start where its group is: its possible owners were changed after it
- * had failed there, or the node has lost its type. */
-static bool is_excluded_here(const struct cluster *c, const struct resource_record *r)
-{
-    return c->level >= ABLE_NODES_LEVEL && !resource_may_start_here(r);
 }
 
 /* Take the group to a node that may own it. This is not counted as a failover, since an
