@@ -67,7 +67,7 @@ struct daemon {
     struct {
         uint32_t id;
         char disk[DISK_BYTES_MAX];
-    } known_by;              /* The last node that called and named this node's data folder. */
+    } known_by[NODES_MAX];   /* Callers that named this node's data folder, at id % NODES_MAX. */
     struct node_label label; /* Last result of daemon_label_of(). */
     struct recovery recovery;
     struct doubt doubt;

@@ -53,8 +53,8 @@ void daemon_on_known_by(uint32_t id, const char *disk, void *data)
 {
     struct daemon *d = data;
 
-    d->known_by.id = id;
-    snprintf(d->known_by.disk, sizeof d->known_by.disk, "%s", disk);
+    d->known_by[id % NODES_MAX].id = id;
+    snprintf(d->known_by[id % NODES_MAX].disk, DISK_BYTES_MAX, "%s", disk);
 }
 
 /* A node that joined after this one may lead before this one has its first entry. In a secured
@@ -62,8 +62,10 @@ void daemon_on_known_by(uint32_t id, const char *disk, void *data)
  * one it names this node's data folder, which only the cluster that this node joined knows. */
 static bool has_joined_later(const struct daemon *d, uint32_t id, const char *disk)
 {
+    uint32_t at = id % NODES_MAX;
+
     return id > d->self && (keyring_is_secured(d->keyring) ||
-                            (id == d->known_by.id && strcmp(disk, d->known_by.disk) == 0));
+                            (id == d->known_by[at].id && strcmp(disk, d->known_by[at].disk) == 0));
 }
 
 const char *daemon_refuse_peer(uint32_t id, const char *disk, void *data)
