@@ -44,10 +44,11 @@ static void show_never_up(struct cli *cli, const struct value *check, const char
         return;
     fprintf(cli->io->out,
             "These founders have never been up: %s\n"
-            "They %s refused, unless they have the founders' secret or a company's certificate.\n"
+            "They %s refused, unless they have a listed key, the founders' secret or a company's "
+            "certificate.\n"
             "Their votes count, so the cluster survives fewer failures until they are up.\n"
             "To let one in:   holdfast node invite NAME\n"
-            "To give one up:  holdfast node evict NAME\n",
+            "To give one up:  holdfast node evict ADDRESS\n",
             text_value(&cli->arena, addresses), are);
 }
 

@@ -9,6 +9,7 @@
 #include "base/log.h"
 #include "base/memory.h"
 #include "consensus/consensus.h"
+#include "node/absent_founder.h"
 #include "node/config.h"
 #include "node/followers.h"
 #include "node/peers.h"
@@ -259,20 +260,21 @@ static void tell_removed(struct members *m)
     }
 }
 
-/* Evict the founders that have a listed key, but were displaced from the configuration before they
- * had ever been up. Their keys would stay good for ever. */
-static void evict_displaced(struct members *m)
+/* Evict a founder that can never come up: its key would stay good for ever, or the founders' secret
+ * could claim its id. Every node looks, since the leader may not know the founders' names. A state
+ * that is behind does no harm: the command is refused if the id has been up. */
+static void evict_superseded(struct members *m)
 {
     const struct cluster *c = replica_cluster(m->replica);
 
-    for (const struct node_keys *k = cluster_next_node_keys(c, NULL);
-         k != NULL && !m->removed_under_way; k = cluster_next_node_keys(c, k)) {
-        if (cluster_node(c, k->node) != NULL || consensus_address(m->consensus, k->node) != NULL)
-            continue;
-        struct command cmd = {.kind = COMMAND_NODE_EVICT, .evict.founder = k->node};
-        m->removed_under_way = true;
-        relay_change(m->relay, &cmd, REMOVED_TIMEOUT_MS, removed_done, m);
-    }
+    if (m->removed_under_way || cluster_level(c) < ACCESS_LEVEL)
+        return;
+    struct command cmd = {.kind = COMMAND_NODE_EVICT,
+                          .evict.founder = absent_founder_superseded(c, m->consensus, m->config)};
+    if (cmd.evict.founder == 0)
+        return;
+    m->removed_under_way = true;
+    relay_change(m->relay, &cmd, REMOVED_TIMEOUT_MS, removed_done, m);
 }
 
 /* Get how to choose voters now. A new leader first waits for the length of a lease: until then it
@@ -310,7 +312,6 @@ static void lead(struct members *m, uint64_t now)
     if (consensus_is_changing(m->consensus))
         return;
     tell_removed(m);
-    evict_displaced(m);
     unsigned count = gather(m, servers);
     struct voter_change change = voters_next(servers, count, mode_of(m, now));
     if (voters_are_changed(servers, count, &change)) {
@@ -435,6 +436,8 @@ static void on_timer(uv_timer_t *timer)
     uint64_t now = clock_boot_ms();
 
     peers_file_keep(m->directory, replica_cluster(m->replica));
+    if (consensus_leader(m->consensus) != 0)
+        evict_superseded(m);
     if (consensus_is_settled(m->consensus)) {
         lead(m, now);
     } else {

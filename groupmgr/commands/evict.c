@@ -255,7 +255,7 @@ static uint32_t founder_evict(struct cluster *c, uint32_t id, struct reply *repl
         return refuse(reply, ERROR_INVALID_STATE, "it has come up meanwhile: try again");
     node_id_note(c, id);
     departed_add(c, id, false);
-    access_event(c, CAUSE_KEYS_CHANGED, "founder %u has never been up, and is evicted", id);
+    access_event(c, CAUSE_ACCESS_CHANGED, "founder %u has never been up, and is evicted", id);
     access_forget_node(c, id);
     access_changed(c); /* Even without a key: the founders' secret must not claim this id. */
     return 0;

@@ -6,10 +6,10 @@
 #include "base/error.h"
 #include "base/proplist.h"
 #include "base/text.h"
+#include "node/absent_founder.h"
 #include "node/api/build.h"
 #include "node/api/private.h"
 #include "node/api/secrets.h"
-#include "node/config.h"
 #include "node/replica.h"
 
 /* Limit for all properties of a call. It leaves room in the frame for the rest of the message. */
@@ -303,24 +303,14 @@ uint32_t build_resume(struct building *b)
     return code != 0 ? code : build_named(b);
 }
 
-/* Get the id of the founder `name` if it has never been up; else 0. Only `peers` has its name. */
+/* Get the id of the founder that `name` means, if it has never been up; else 0. */
 static uint32_t absent_founder_id(const struct api *a, const char *name)
 {
     const struct cluster *c = replica_cluster(a->config.replica);
-    const struct config *file = a->config.file;
 
     if (name == NULL || cluster_level(c) < ACCESS_LEVEL || cluster_node_by_name(c, name) != NULL)
         return 0;
-    for (unsigned i = 0; i < file->peer_count; i++) {
-        const struct config_peer *p = &file->peers[i];
-        uint32_t id = p->id != 0 ? p->id : p->founder_id;
-        const char *address = consensus_address(a->consensus, id);
-
-        if (name_equal(p->name, name) && address != NULL && strcmp(address, p->address) == 0 &&
-            cluster_node(c, id) == NULL && !cluster_departed(c, id, NULL))
-            return id;
-    }
-    return 0;
+    return absent_founder_find(c, a->consensus, a->config.file, name);
 }
 
 uint32_t build_evict(struct building *b)

@@ -6,6 +6,7 @@
 #include "base/log.h"
 #include "consensus/consensus.h"
 #include "net/msgpack.h"
+#include "node/absent_founder.h"
 #include "node/api/guest.h"
 #include "node/api/handlers.h"
 #include "node/api/private.h"
@@ -22,13 +23,6 @@ static void sink_member(struct sink *s, uint32_t id, const char *disk)
     sink_kv_str(s, "disk", disk);
 }
 
-/* Return whether `id` is a server of raft's first configuration that has never been up. The state
- * does not know such a server, but the server may be the leader. */
-static bool is_founder(const struct cluster *c, uint32_t id)
-{
-    return cluster_node(c, id) == NULL && !cluster_departed(c, id, NULL);
-}
-
 static uint32_t sink_founders(const struct api *a, struct sink *s)
 {
     const struct cluster *c = replica_cluster(a->config.replica);
@@ -36,7 +30,7 @@ static uint32_t sink_founders(const struct api *a, struct sink *s)
     uint32_t count = 0;
 
     for (unsigned i = 0; consensus_server_at(a->consensus, i, &server); i++) {
-        if (server.id == a->config.self || !is_founder(c, server.id))
+        if (server.id == a->config.self || !founder_is_absent(c, server.id))
             continue;
         count++;
         if (s != NULL)

@@ -9,6 +9,7 @@
 #include "base/error.h"
 #include "net/msgpack.h"
 #include "net/tls.h"
+#include "node/absent_founder.h"
 #include "node/api/build.h"
 #include "node/api/canvass.h"
 #include "node/api/handlers.h"
@@ -168,23 +169,16 @@ static bool lacks_key(const struct cluster *c, const struct node *n)
     return cluster_node_keys(c, n->id) == NULL && !cluster_is_vacant(c, n->id);
 }
 
-/* A founder that has never been up is in raft's configuration, but not in the state. */
-static bool is_unknown_founder(const struct cluster *c, uint32_t id)
-{
-    return cluster_node(c, id) == NULL && !cluster_departed(c, id, NULL) &&
-           cluster_node_keys(c, id) == NULL;
-}
-
 static void write_never_up(const struct api *a, const struct cluster *c, struct sink *s)
 {
     struct consensus_server server;
     uint32_t count = 0;
 
     for (unsigned i = 0; consensus_server_at(a->consensus, i, &server); i++)
-        count += is_unknown_founder(c, server.id);
+        count += founder_is_absent(c, server.id);
     sink_kv_array(s, "never_up", count);
     for (unsigned i = 0; consensus_server_at(a->consensus, i, &server); i++)
-        if (is_unknown_founder(c, server.id))
+        if (founder_is_absent(c, server.id))
             sink_str(s, server.address);
 }
 

@@ -68,6 +68,30 @@ def test_a_founder_loses_its_key_when_a_node_joins_at_its_address():
         expect_revoked(s)
 
 
+def test_a_founder_loses_its_key_when_a_node_joins_under_its_name_elsewhere():
+    with Site() as s:
+        found_without_n3(s)
+        s.ports["former"] = s.ports.pop("n3")
+        s.run("node", "join", s.token("n1", "node", "n3"), *s.place("n3"), "--no-start")
+        s.start("n3")
+        s.wait_until_up("n3")
+        assert s.address("n3") != s.address("former")
+        expect_revoked(s)
+
+
+def test_the_id_of_a_founder_without_a_key_is_retired_when_it_is_replaced_or_evicted():
+    five = [*FOUR, "n5"]
+    with Site() as s:
+        for name in THREE:
+            s.found(name, five, s.secret())
+        s.wait_until_up(*THREE)
+        s.run("node", "join", s.token("n1", "node", "n4"), *s.place("n4"), "--no-start")
+        s.start("n4")
+        wait_for(lambda: "retired 8\n" in keys_of(s, "n1"))
+        s.on("n1", "node", "evict", s.address("n5"))
+        wait_for(lambda: "retired 18\n" in keys_of(s, "n1"))
+
+
 def test_securing_names_the_founder_that_has_never_been_up():
     with Site() as s:
         for name in ("n1", "n2"):
