@@ -1,5 +1,5 @@
-"""Voters that the state has no living node for: founders that have never been up, and nodes whose
-data is lost."""
+"""Voters that are not known as living nodes: founders that have never been up, nodes whose
+data is lost, and leaders that a new node has not heard of."""
 
 import contextlib
 import os
@@ -122,3 +122,25 @@ def test_securing_waits_for_a_replaced_node_whose_vote_is_needed():
         if "must go on voting" not in s.log("n1"):
             pytest.skip("n3 lost its vote before n2 was killed")
         assert "n3 is being replaced" in s.on("n1", "cluster", "secure", status=None)
+
+
+def test_a_node_without_a_log_takes_all_later_members_that_know_its_folder():
+    with Site() as s:
+        s.found("n1", ["n1"], "")
+        s.wait_until_up("n1")
+        # n2 does not listen where it says, so it joins and gets no log.
+        s.write("n2", f"address = {s.address('unused')}\nlisten = {s.address('n2')}\n",
+                f"join = {s.address('n1')}\n")
+        s.start("n2")
+        s.wait_for_log("n2", "is running")
+
+        def connect(node, **more):
+            with contextlib.closing(Rpc(("127.0.0.1", s.ports["n2"]))) as rpc:
+                rpc.call("raft.connect", cluster="site", id=node, to=2, disk=str(node) * 32,
+                         address=s.address("unused"), wire=2, **more)
+
+        with pytest.raises(Refused, match="not one of the members"):
+            connect(5, to_disk="0" * 32)
+        for node in (5, 6):
+            connect(node, to_disk=(s.dir / "n2" / "identity").read_text().strip())
+        connect(5)
