@@ -4,9 +4,11 @@
  * must be sound, and its views must not show the secret that it began with. */
 #include <string.h>
 
+#include "consensus/consensus_private.h"
 #include "net/msgpack.h"
 #include "node/api/build.h"
 #include "node/api/private.h"
+#include "node/config.h"
 #include "node/replica.h"
 #include "tests/fuzz/fuzz.h"
 
@@ -44,6 +46,19 @@ static void populate(struct cluster *c)
                                             .type = "Generic Application",
                                             .properties = {&secret, 1}}});
     MUST(cluster_resource_by_name(c, "r") != NULL);
+}
+
+/* Give `api` a fourth founder, D, that has never been up. */
+static void add_absent_founder(struct api *api)
+{
+    static char name[] = "D", address[] = "host:4";
+    static struct raft_server server = {.id = 4, .address = address, .role = RAFT_VOTER};
+    static struct consensus consensus = {.raft.configuration = {.servers = &server, .n = 1}};
+    static struct config file = {.peers = {{.id = 4, .name = name, .address = address}},
+                                 .peer_count = 1};
+
+    api->consensus = &consensus;
+    api->config.file = &file;
 }
 
 /* Each node must be able to read what one has built: else all of them stop. */
@@ -116,6 +131,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         api.config.replica = replica_new("A", 1, &nobody);
         struct cluster *c = replica_cluster(api.config.replica);
 
+        add_absent_founder(&api);
         populate(c);
         for (uint32_t i = 0; i < calls->len && i < CALLS_MAX; i++)
             call(&api, &calls->items[i]);
