@@ -144,8 +144,8 @@
  *    guard ends the process, and says why.
  * 32. A leader learns from a rejected heartbeat that its snapshot has not arrived. If it has taken
  *    a newer one meanwhile, it ignores the rejection (progress.c, progressMaybeDecrement), and
- * waits for its time-out of 5 s. Nothing is committed for that long if the follower's vote is
- * needed. Therefore such a rejection shortens the time-out, until the next snapshot is read.
+ *    waits for its time-out of 5 s. Nothing is committed for that long if the follower's vote is
+ *    needed. Therefore such a rejection shortens the time-out, until the next snapshot is read.
  *
  * Loop thread only. */
 #ifndef HOLDFAST_CONSENSUS_GUARD_H

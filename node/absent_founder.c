@@ -12,7 +12,7 @@ bool founder_is_absent(const struct cluster *c, uint32_t id)
     return cluster_node(c, id) == NULL && !cluster_departed(c, id, NULL);
 }
 
-/* Find the name by the address: the id in `peers` is that of the member of this name, if any. */
+/* Get the name that `peers` gives `address`. The id there may be that of a later namesake. */
 static const char *name_at(const struct config *file, const char *address)
 {
     for (unsigned i = 0; i < file->peer_count; i++)

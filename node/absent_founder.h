@@ -17,8 +17,7 @@ bool founder_is_absent(const struct cluster *c, uint32_t id);
 uint32_t absent_founder_find(const struct cluster *c, const struct consensus *raft,
                              const struct config *file, const char *text);
 /* Get the id of an absent founder that can never come up, because a member has taken its name or
- * its address, or because it has left raft's configuration and still has a key; 0: there is none.
- */
+ * its address, or because it has left raft's configuration and still has a key; 0: none. */
 uint32_t absent_founder_superseded(const struct cluster *c, const struct consensus *raft,
                                    const struct config *file);
 
