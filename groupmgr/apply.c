@@ -224,6 +224,8 @@ static void dispatch_once(struct cluster *c, const struct command *cmd, struct r
 void cluster_apply(struct cluster *c, uint64_t stamp_ms, const struct command *cmd,
                    struct reply *ret)
 {
+    unsigned dirty_before = c->dirty_count;
+
     events_absorb(&c->events);
     authorships_sweep(c);
     c->index++;
@@ -241,5 +243,8 @@ void cluster_apply(struct cluster *c, uint64_t stamp_ms, const struct command *c
     else
         dispatch_once(c, cmd, ret);
     agenda_keep_up(c);
-    digests_keep_up(c);
+    if (cmd->kind == COMMAND_PULSE)
+        digests_catch_up(c);
+    else
+        digests_keep_up(c, dirty_before);
 }

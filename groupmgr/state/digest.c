@@ -193,12 +193,23 @@ enum {
     RENEWED_MAX = 512, /* Digests that one command makes at most: 3 ms. */
 };
 
-/* Catching up takes several commands after the loss of a node with thousands of groups. */
-void digests_keep_up(struct cluster *c)
+/* Renew at most `count` digests, but no more than one command may. */
+static void digests_renew_some(struct cluster *c, unsigned count)
 {
-    unsigned least = c->dirty_count > RENEWED_MAX ? c->dirty_count - RENEWED_MAX : 0;
+    unsigned most = count < RENEWED_MAX ? count : RENEWED_MAX;
 
-    digests_renew(c, least > DIRTY_MAX ? least : DIRTY_MAX);
+    digests_renew(c, c->dirty_count > DIRTY_MAX + most ? c->dirty_count - most : DIRTY_MAX);
+}
+
+void digests_keep_up(struct cluster *c, unsigned dirty_before)
+{
+    if (c->dirty_count > dirty_before)
+        digests_renew_some(c, c->dirty_count - dirty_before);
+}
+
+void digests_catch_up(struct cluster *c)
+{
+    digests_renew_some(c, RENEWED_MAX);
 }
 
 bool cluster_digest_is_near(const struct cluster *c)

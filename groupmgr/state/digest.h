@@ -16,9 +16,11 @@ void digest_touch(struct cluster *c, struct tracked *t);
 void digest_forget(struct cluster *c, struct tracked *t);
 /* Make cluster_reread() continue after `g`, which is about to be removed. */
 void reread_forget_group(struct cluster *c, const struct group_record *g);
-/* Renew some digests after each command, so that few objects are left for the next
- * cluster_digest(). Otherwise that call would have to process all changes since the previous
- * call. */
-void digests_keep_up(struct cluster *c);
+/* Renew as many digests as a command has made out of date, up to a limit, so that few are left for
+ * the next cluster_digest(). `dirty_before` is `dirty_count` from before the command. */
+void digests_keep_up(struct cluster *c, unsigned dirty_before);
+/* Renew a portion of the digests that a very large command, such as a node's death, has left. Only
+ * pulses call this: one turn of the loop may apply a hundred other commands. */
+void digests_catch_up(struct cluster *c);
 
 #endif

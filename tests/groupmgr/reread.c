@@ -1,4 +1,6 @@
 /* A bit that flips in memory reaches the digest, although no command touches what it belongs to. */
+#include <stdio.h>
+
 #include "tests/groupmgr/world.h"
 
 /* Enough for the few objects of these tests, each of which has its turn. */
@@ -68,4 +70,37 @@ Test(reread, goes_on_when_its_group_is_deleted)
         cr_assert_eq(digest_after_a_round(&w), right);
         world_teardown(&w);
     }
+}
+
+static void apply_unchecked(struct world *w, const struct command *cmd)
+{
+    struct reply reply;
+
+    cluster_apply(w->cluster, cluster_now_ms(w->cluster), cmd, &reply);
+    check_code(reply.code, 0);
+}
+
+/* One turn of the loop applies many small commands. If each of them renewed a portion, the turn
+ * would renew all. */
+Test(reread, pulses_catch_up_with_many_changes_and_other_commands_do_not)
+{
+    enum { GROUPS = 3000, REREADS_OF_ALL = 128, TURN = 100, PULSES = 3 };
+    struct world w;
+    char name[16];
+
+    world_setup(&w, "A");
+    for (unsigned i = 0; i < GROUPS; i++) {
+        snprintf(name, sizeof name, "g%u", i);
+        apply_unchecked(&w, &(struct command){.kind = COMMAND_GROUP_CREATE, .name = name});
+        cr_assert(cluster_digest_is_near(w.cluster), "a command pays for its own changes");
+    }
+    for (unsigned i = 0; i < REREADS_OF_ALL; i++)
+        cluster_reread(w.cluster);
+    for (unsigned i = 0; i < TURN; i++)
+        apply_unchecked(&w, &(struct command){.kind = COMMAND_TICK});
+    cr_assert(!cluster_digest_is_near(w.cluster));
+    for (unsigned i = 0; i < PULSES; i++)
+        apply_unchecked(&w, &(struct command){.kind = COMMAND_PULSE});
+    cr_assert(cluster_digest_is_near(w.cluster));
+    world_teardown(&w);
 }
