@@ -36,16 +36,21 @@ uint32_t absent_founder_find(const struct cluster *c, const struct consensus *ra
     return 0;
 }
 
-static bool is_superseded(const struct cluster *c, const struct consensus *raft,
-                          const char *address, const char *name)
+bool founder_address_is_taken(const struct cluster *c, const struct consensus *raft,
+                              const char *address)
 {
-    if (name != NULL && cluster_node_by_name(c, name) != NULL)
-        return true;
     for (const struct node *n = cluster_next_node(c, NULL); n != NULL; n = cluster_next_node(c, n))
         if (strcmp(n->address, address) == 0 && !cluster_is_vacant(c, n->id) &&
             consensus_address(raft, n->id) == NULL)
             return true;
     return false;
+}
+
+static bool is_superseded(const struct cluster *c, const struct consensus *raft,
+                          const char *address, const char *name)
+{
+    return (name != NULL && cluster_node_by_name(c, name) != NULL) ||
+           founder_address_is_taken(c, raft, address);
 }
 
 uint32_t absent_founder_superseded(const struct cluster *c, const struct consensus *raft,

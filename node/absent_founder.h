@@ -13,6 +13,9 @@ struct consensus;
 
 /* Return whether server `id` of raft's configuration has never been up, and was not evicted. */
 bool founder_is_absent(const struct cluster *c, uint32_t id);
+/* Return whether a node has joined at a founder's `address`, and waits for raft to add it. */
+bool founder_address_is_taken(const struct cluster *c, const struct consensus *raft,
+                              const char *address);
 /* Get the id of the absent founder that `text` is the name or the address of; 0: there is none. */
 uint32_t absent_founder_find(const struct cluster *c, const struct consensus *raft,
                              const struct config *file, const char *text);

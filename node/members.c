@@ -108,13 +108,8 @@ static bool is_displaced(const struct members *m, uint32_t id)
     const struct cluster *c = replica_cluster(m->replica);
     const char *address = consensus_address(m->consensus, id);
 
-    if (address == NULL || id == m->self || cluster_node(c, id) != NULL)
-        return false;
-    for (const struct node *n = cluster_next_node(c, NULL); n != NULL; n = cluster_next_node(c, n))
-        if (strcmp(n->address, address) == 0 && !cluster_is_vacant(c, n->id) &&
-            consensus_address(m->consensus, n->id) == NULL)
-            return true;
-    return false;
+    return address != NULL && id != m->self && cluster_node(c, id) == NULL &&
+           founder_address_is_taken(c, m->consensus, address);
 }
 
 /* A node whose data is lost comes back with another id. Its old id departs at once, without waiting
