@@ -98,8 +98,8 @@ uint32_t founding_accept(struct founding *f, uint32_t id, const struct tls_peer 
         return 0; /* The answer was lost, or both ends have dialled. */
     } else if (!is_awaited(o)) {
         code = ERROR_CLUSTER_NODE_NOT_MEMBER;
-        f->fault = xasprintf("founder %s has been here with another key and data folder, and the "
-                             "founders' secret admits each name once",
+        f->fault = xasprintf("founder %s was evicted, or has been here with another key and data "
+                             "folder, and the founders' secret admits each name once",
                              o->peer->name);
     } else {
         f->fault = xstrdup(take_key(o, &peer->key));

@@ -318,7 +318,7 @@ uint32_t build_evict(struct building *b)
     uint32_t code = take_flags(b, &b->cmd.evict.flags);
 
     build_named(b);
-    if (!b->rehearses && (b->cmd.evict.flags & ~(uint32_t)NODE_EVICT_FORCE) == 0)
+    if ((b->cmd.evict.flags & ~(uint32_t)NODE_EVICT_FORCE) == 0)
         b->cmd.evict.founder = absent_founder_id(b->api, b->cmd.name);
     if (!b->rehearses) /* A rehearsal shows no warnings. */
         build_warn_of_secrets(b);

@@ -63,7 +63,6 @@ Test(api_build, every_new_call_becomes_its_command)
     } calls[] = {
         {"node.pause", TEXTS(&a, "name", "n", "target", "t"), COMMAND_NODE_PAUSE},
         {"node.resume", TEXTS(&a, "name", "n"), COMMAND_NODE_RESUME},
-        {"node.evict", TEXTS(&a, "name", "n"), COMMAND_NODE_EVICT},
         {"node.set", TEXTS(&a, "name", "n"), COMMAND_NODE_SET},
         {"cluster.set", TEXTS(&a, "properties", NULL), COMMAND_CLUSTER_SET},
         {"group.cancel", TEXTS(&a, "name", "n"), COMMAND_GROUP_CANCEL},

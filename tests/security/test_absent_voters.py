@@ -53,6 +53,8 @@ def expect_revoked(s):
 def test_evicting_a_founder_that_has_never_been_up_takes_its_key_and_its_vote():
     with Site() as s:
         found_without_n3(s)
+        s.on("n1", "what-if", "evict", "n3")
+        call_with_stolen_key(s)
         s.on("n1", "node", "evict", "n3")
         expect_revoked(s)
         assert "is removed" in "".join(s.log(name) for name in ("n1", "n2", "n4"))
