@@ -24,19 +24,23 @@ struct aside {
 static void *serve(void *data)
 {
     struct aside *a = data;
+    uint64_t ended_ms = 0;
     bool last;
 
     do {
         while (sem_wait(&a->asked) != 0)
             ;
+        /* Rest only when asked again: on an idle node this thread then wakes once for a run. */
+        uint64_t rested_ms = clock_boot_ms() - ended_ms;
+        if (rested_ms < ASIDE_REST_MS)
+            usleep((unsigned)(ASIDE_REST_MS - rested_ms) * 1000);
         last = atomic_load(&a->closing);
         /* Clear this before run() reads any data: a request that comes later needs another run. */
         atomic_store(&a->pending, false);
         atomic_store(&a->began_ms, clock_boot_ms());
         a->run(a->data);
         atomic_store(&a->began_ms, 0);
-        if (!last)
-            usleep(ASIDE_REST_MS * 1000);
+        ended_ms = clock_boot_ms();
     } while (!last);
     return NULL;
 }
