@@ -17,9 +17,9 @@ static uint64_t min_u64(uint64_t a, uint64_t b)
     return a < b ? a : b;
 }
 
-static struct thread_use read_use(const struct loop_gap *g, uint64_t now)
+static struct thread_use read_use(const struct loop_gap *g)
 {
-    struct thread_use use = {.at_ns = now};
+    struct thread_use use = {0};
     struct timespec t;
     char text[96];
     ssize_t len = g->schedstat >= 0 ? pread(g->schedstat, text, sizeof text - 1, 0) : 0;
@@ -60,14 +60,15 @@ static void turn_to(struct loop_gap *g, uint64_t slot)
 }
 
 /* Measure the stretch of `ns` that ends now. */
-static struct gap measure(struct loop_gap *g, uint64_t ns, uint64_t now)
+static struct gap measure(struct loop_gap *g, uint64_t ns)
 {
-    struct thread_use use = read_use(g, now);
+    struct thread_use use = read_use(g);
     struct gap gap = {.ns = ns, .work = g->longest_work.work};
 
     gap.cpu_ns = min_u64(use.cpu_ns - g->use.cpu_ns, ns);
     gap.queued_ns = min_u64(use.queued_ns - g->use.queued_ns, ns - gap.cpu_ns);
     g->use = use;
+    g->busy_ns = 0;
     return gap;
 }
 
@@ -84,11 +85,13 @@ static void on_turn(uv_prepare_t *turn)
     struct loop_gap *g = turn->data;
     uint64_t now = uv_hrtime(), idle = uv_metrics_idle_time(turn->loop);
     uint64_t passed = now - g->polled_ns, slept = idle - g->idle_ns;
+    uint64_t stretch = passed > slept ? passed - slept : 0;
 
     end_work(g, now);
     turn_to(g, now / slot_ns);
-    if (now - g->use.at_ns >= MEASURED_NS) {
-        struct gap gap = measure(g, passed > slept ? passed - slept : 0, now);
+    g->busy_ns += stretch;
+    if (g->busy_ns >= MEASURED_NS) {
+        struct gap gap = measure(g, stretch);
 
         if (g->polled_ns != 0) { /* Skip the stretch before the first poll: no call was waiting. */
             keep_longer(&g->longest, gap);

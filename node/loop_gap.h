@@ -4,8 +4,8 @@
  * Leases are renewed and elections held on the loop, so nothing may keep it busy for long (goal: 50
  * ms of work, whatever the size of the state). The record of a stretch names the noted work that
  * took most of it, and says how long this thread waited for a processor. Measuring reads the clock
- * twice in each turn of the loop and once for each note, and makes at most two system calls a
- * millisecond. Loop thread. */
+ * twice in each turn of the loop and once for each note, and makes at most two system calls for
+ * each millisecond in which the loop is busy. Loop thread. */
 #ifndef HOLDFAST_NODE_LOOP_GAP_H
 #define HOLDFAST_NODE_LOOP_GAP_H
 
@@ -23,7 +23,6 @@ struct gap {
 
 /* Times that the kernel has counted for this thread. */
 struct thread_use {
-    uint64_t at_ns; /* When it was read. */
     uint64_t cpu_ns;
     uint64_t queued_ns;
 };
@@ -34,6 +33,7 @@ struct loop_gap {
     uint64_t polled_ns,
         idle_ns; /* At the end of the last turn: the time, and the time spent idle. */
     struct thread_use use;
+    uint64_t busy_ns;  /* Length of all stretches since `use` was read. */
     uint64_t noted_ns; /* When `work` began. */
     const char *work;
     struct gap longest_work;     /* Longest stretch of this turn. */
