@@ -70,6 +70,15 @@ static void set_path(struct loading *l, const char *value, void *field)
         set_text(l, value, field);
 }
 
+/* Do not repeat a wrong value: it may be the secret itself. */
+static void set_secret_path(struct loading *l, const char *value, void *field)
+{
+    if (value[0] != '/')
+        config_complain(l, l->line, "secret must be the absolute path of a file with the secret");
+    else
+        set_path(l, value, field);
+}
+
 /* The kernel takes at most 107 bytes for the path of a socket. If the path is longer, the kernel
  * gets a short name for the folder (net/socket.h), which leaves 80 bytes for the socket's own
  * name. */
@@ -302,7 +311,7 @@ static const struct key {
     {"node", "service_log", set_mib, FIELD(service_log_mib), false, false},
     {"fencing", "watchdog", set_path, FIELD(watchdog), false, false},
     {"fencing", "self", set_self_fence, FIELD(self_fence), false, false},
-    {"cluster", "secret", set_path, FIELD(secret), false, false},
+    {"cluster", "secret", set_secret_path, FIELD(secret), false, false},
     {"tls", "authority", set_path, FIELD(tls.authority), false, false},
     {"tls", "certificate", set_path, FIELD(tls.certificate), false, false},
     {"tls", "key", set_path, FIELD(tls.key), false, false},

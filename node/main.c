@@ -13,6 +13,7 @@
 #include "base/log.h"
 #include "base/text.h"
 #include "base/version.h"
+#include "net/proof.h"
 #include "net/tls_own.h"
 #include "node/api/limits.h"
 #include "node/daemon.h"
@@ -133,6 +134,23 @@ static bool check_tls(const char *path, const struct config *config)
     return good;
 }
 
+/* Print what is wrong with the founders' secret. That is no error of the file: a member starts
+ * without the secret, and a founder waits for it. */
+static void warn_of_secret(const char *path, const struct config *config)
+{
+    struct proof_keys keys;
+    char *why = NULL;
+
+    if (config->secret == NULL)
+        return;
+    uint32_t code = proof_read_secret(config->secret, &keys, &why);
+    if (why != NULL)
+        fprintf(stderr, "%s: warning: %s%s\n", path, why,
+                code != 0 ? "; a node that is no member yet cannot start like this" : "");
+    explicit_bzero(&keys, sizeof keys);
+    free(why);
+}
+
 static void tell_good(const char *path, const struct config *config)
 {
     printf("%s: good: node %s of cluster %s, %u peer%s\n", path, config->node, config->cluster,
@@ -147,6 +165,7 @@ static int check_file(const char *path, struct config *config)
 {
     if (!check_tls(path, config))
         return EXIT_CONFIG;
+    warn_of_secret(path, config);
     tell_good(path, config);
     return 0;
 }

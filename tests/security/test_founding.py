@@ -4,7 +4,7 @@ import shutil
 import subprocess
 
 import pytest
-from harness import Refused, wait_for
+from harness import BIN, Refused, wait_for
 from keyed import long
 from machines_here import SECRET, Site
 
@@ -205,3 +205,18 @@ def test_a_node_joins_only_with_a_certificate_that_fits():
         s.config("n2").write_text(file + fitting)
         s.start("n2")
         s.wait_until_up("n2")
+
+
+def test_check_warns_of_a_bad_secret_and_never_prints_one():
+    def check(line):
+        s.write("n1", "", f"peers = n1={s.address('n1')}\n{line}")
+        return subprocess.run([BIN / "holdfastd", "--check", "--config", s.config("n1")],
+                              capture_output=True, text=True, check=False)
+
+    with Site() as s:
+        assert check(s.secret()).stderr == ""
+        assert "must have" in check(s.secret("short")).stderr
+        missing = check(f"secret = {s.dir}/missing\n")
+        assert missing.returncode == 0 and "cannot read the secret" in missing.stderr
+        pasted = check("secret = hunter2-hunter2\n")
+        assert pasted.returncode == 78 and "hunter2" not in pasted.stderr
