@@ -312,13 +312,18 @@ static void log_changes(const struct replica *r)
     for (unsigned i = 0; i < told; i++) {
         const struct event *e = cluster_change(r->cluster, i);
         const struct node *n = cluster_node(r->cluster, e->node);
+        char move[NAME_BYTES_MAX + 64];
+
+        move[0] = '\0';
         /* Skip settings: they are not a transition, and a client may change them a thousand times a
          * second. `holdfast events` has them. */
         if (e->cause == CAUSE_CONFIGURED)
             continue;
-        log_info("state", "[%" PRIu64 "] %s %s: %s -> %s on %s, %s%s%s%s%s%s%s", e->index,
-                 object_kind_name(e->object), e->name, event_state_name(e, e->from),
-                 event_state_name(e, e->to), n != NULL ? n->name : "-", cause_name(e->cause),
+        if (e->object != OBJECT_CLUSTER) /* The cluster has neither a state nor a place. */
+            snprintf(move, sizeof move, "%s -> %s on %s, ", event_state_name(e, e->from),
+                     event_state_name(e, e->to), n != NULL ? n->name : "-");
+        log_info("state", "[%" PRIu64 "] %s %s: %s%s%s%s%s%s%s%s", e->index,
+                 object_kind_name(e->object), e->name, move, cause_name(e->cause),
                  e->code != 0 ? ", " : "", e->code != 0 ? error_name(e->code) : "",
                  e->text != NULL ? ": " : "", e->text != NULL ? e->text : "",
                  e->by != NULL ? "; by " : "", e->by != NULL ? e->by->name : "");
