@@ -59,9 +59,10 @@ const struct option_spec option_specs[OPTION_COUNT] = {
                                 "also on a node with a group that it keeps away from", WORD_NONE,
                                 false},
     [OPTION_FORCE] = {"force", NULL,
-                      "a node: although it owns groups; a resource: terminate it at once; a "
-                      "cluster: although another node has the newer log; a fence device: although "
-                      "no node has its agent; a watchdog: although something runs there",
+                      "a node: although it owns groups, unless it is up and runs one; a resource: "
+                      "terminate it at once; a cluster: although another node has the newer log; a "
+                      "fence device: although no node has its agent; a watchdog: although "
+                      "something runs there",
                       WORD_NONE, false},
     [OPTION_TEMPORARY] = {"temporary", NULL, "do not remember this as the wanted state", WORD_NONE,
                           false},

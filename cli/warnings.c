@@ -239,7 +239,8 @@ static void find_votes(const struct finder *f, const struct value *status,
         add(f, STYLE_BUSY,
             arena_printf(f->a, "%u of %u voters are up: one more lost and the quorum is lost", up,
                          voters),
-            voters > listed ? "start holdfastd on all nodes; some that vote have never been up"
+            voters > listed ? "start holdfastd on all nodes of `peers`; some that vote have never "
+                              "been up, and `holdfast node evict NAME` gives one up"
                             : "bring those back that are Down");
 }
 

@@ -68,6 +68,9 @@ void why_tell_lapse(const struct story *s, const struct value *node)
               s->out);
     else if (!text_is_known(text_field(s->a, node, "trouble")))
         fputs("  It has not said why yet.\n", s->out);
+    if (!back && text_is_known(text_field(s->a, node, "exposed")))
+        fprintf(s->out,
+                "  Unless %s is off, look there: its services may have outlived Holdfast.\n", name);
 }
 
 void why_tell_exposed(const struct story *s, const struct value *node)

@@ -798,6 +798,17 @@ Test(policy, a_node_that_is_back_is_not_waited_for_to_say_why)
     expect_why(up, "It does not know why: ", true);
 }
 
+Test(policy, why_sends_to_the_former_owner_whose_services_may_run_on)
+{
+#define LAPSE "\"exposed\":\"for a test\",\"lapse\":{\"unheard_ms\":2000,\"why\":null}}}"
+    char down[] = "{\"kind\":\"node\",\"node\":{\"name\":\"n1\",\"state\":\"Down\"," LAPSE;
+    char up[] = "{\"kind\":\"node\",\"node\":{\"name\":\"n1\",\"state\":\"Up\"," LAPSE;
+#undef LAPSE
+
+    expect_why(down, "Unless n1 is off, look there", true);
+    expect_why(up, "Unless n1 is off", false);
+}
+
 Test(policy, why_says_when_a_node_lost_its_lease)
 {
     char known[] = "{\"kind\":\"node\",\"now_ms\":1700100000000,\"node\":{\"name\":\"n1\","
