@@ -93,6 +93,10 @@ static bool queue_begin(struct cluster *c, struct group_record *g, const struct 
     op->instructions_len = waited.instructions_len;
     op->by = waited.by;
     g->group.asked = asked; /* The command that has made room did not ask for this operation. */
+    /* An operation that finds nothing to start ends at once. A group that still counted as
+     * preempted then would be queued and begin again: for ever, if another group waits too. */
+    if (c->level >= PREEMPTED_ONCE_LEVEL)
+        preempted_update(c, g);
     if (cause == CAUSE_REQUESTED_ONLINE && d->host == g->owner)
         g->group.default_owner = g->group.owner;
     return true;

@@ -65,6 +65,8 @@ enum { POWER_CUT_LEVEL = 3 };
 /* At this level or higher, a Failed group that found no other node looks again whenever a node may
  * have become able to take it. At lower levels, the group waits for its retry. */
 enum { LOOK_AGAIN_LEVEL = 3 };
+/* At this level or higher, a preempted group leaves the queue even if it has nothing to start. */
+enum { PREEMPTED_ONCE_LEVEL = 3 };
 /* At this level or higher, clients may set values above common.former_max. At lower levels, only
  * the rules can store such values. Snapshots may contain them at every level. */
 enum { LATER_MAX_LEVEL = 3 };

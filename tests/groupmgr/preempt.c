@@ -409,3 +409,26 @@ Test(preempt, it_is_all_in_the_snapshot)
     check_text(world_state(&w, "g2"), "Online");
     world_teardown(&w);
 }
+
+Test(preempt, one_that_has_nothing_left_to_start_leaves_the_queue, .timeout = 10)
+{
+    static const char *const meanwhile[] = {"stop r1", "remove r1"};
+
+    for (unsigned i = 0; i < 2; i++) {
+        struct world w;
+
+        setup(&w, 5);
+        world_do(&w, "online big");
+        world_run(&w);
+        check_code(world_do(&w, "%s", meanwhile[i]), 0);
+        world_do(&w, "group huge"); /* While another group waits, each end wakes the queue. */
+        world_do(&w, "add r4 to huge");
+        world_do(&w, "set huge Needs memory=11");
+        check_code(world_do(&w, "online huge"), ERROR_CLUSTER_GROUP_QUEUED);
+        world_do(&w, "offline big");
+        world_run(&w);
+        cr_assert(!world_group(&w, "g1")->preempted);
+        cr_assert_eq(world_group(&w, "g1")->operation.kind, OPERATION_NONE);
+        world_teardown(&w);
+    }
+}
