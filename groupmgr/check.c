@@ -372,7 +372,10 @@ static const char *group_fault(const struct cluster *c, const struct group_recor
     MUST(g->group.id <= c->index);
     MUST(g->group.placement.chosen == g->group.owner);
     MUST(g->planned.chosen == 0 || g->group.operation.kind != OPERATION_NONE);
-    MUST(!g->group.preempted || group_is_wanted(g));
+    /* A group may run without being wanted, after its start was cancelled. */
+    MUST(!g->group.preempted || group_is_wanted(g) ||
+         (g->group.operation.kind == OPERATION_OFFLINE &&
+          g->group.operation.cause == CAUSE_PREEMPTED));
     MUST(g->group.state == group_state_of(g));
     return NULL;
 }

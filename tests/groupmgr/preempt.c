@@ -432,3 +432,30 @@ Test(preempt, one_that_has_nothing_left_to_start_leaves_the_queue, .timeout = 10
         world_teardown(&w);
     }
 }
+
+Test(preempt, a_snapshot_is_read_while_an_unwanted_group_gives_way)
+{
+    struct world w;
+    struct arena a = {0};
+    struct cluster *again = NULL;
+
+    world_setup(&w, "A; low: disk app>disk; big: r");
+    world_do(&w, "configure A Capacities memory=10");
+    world_do(&w, "set low Needs memory=10");
+    world_do(&w, "set big Needs memory=10");
+    world_do(&w, "set big Priority 3000");
+    world_do(&w, "online low");
+    world_step(&w);
+    world_do(&w, "cancel low");
+    world_run(&w);
+    check_text(world_state(&w, "disk"), "Online");
+    world_do(&w, "online big");
+    cr_assert(world_group(&w, "low")->preempted && !world_group(&w, "low")->persistent_online);
+    check_code(cluster_read(tree_of_cluster(w.cluster, &a), &again), 0);
+    arena_release(&a);
+    cluster_free(again);
+    world_run(&w);
+    check_text(world_state(&w, "big"), "Online");
+    cr_assert(!world_group(&w, "low")->preempted);
+    world_teardown(&w);
+}
