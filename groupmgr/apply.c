@@ -229,6 +229,7 @@ void cluster_apply(struct cluster *c, uint64_t stamp_ms, const struct command *c
     events_absorb(&c->events);
     authorships_sweep(c);
     c->index++;
+    c->queue_runs = 0;
     c->command = COMMAND_TICK;
     time_follow(c, stamp_ms);
     memset(ret, 0, sizeof *ret);

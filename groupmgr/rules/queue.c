@@ -14,6 +14,9 @@
 #include "groupmgr/state/transition.h"
 #include "groupmgr/state/waiting.h"
 
+/* A command that runs the queue more often than this is taken to go round in a circle. */
+enum { ENDLESS_RUNS = 1000 };
+
 /* ---------------------------------------------------- places in the queue */
 
 void queue_put(struct cluster *c, struct group_record *g, enum cause wait)
@@ -94,8 +97,9 @@ static bool queue_begin(struct cluster *c, struct group_record *g, const struct 
     op->by = waited.by;
     g->group.asked = asked; /* The command that has made room did not ask for this operation. */
     /* An operation that finds nothing to start ends at once. A group that still counted as
-     * preempted then would be queued and begin again: for ever, if another group waits too. */
-    if (c->level >= PREEMPTED_ONCE_LEVEL)
+     * preempted then would be queued and begin again: for ever, if another group waits too. Lower
+     * levels must give the results of older programs, but only where those come to an end. */
+    if (c->level >= PREEMPTED_ONCE_LEVEL || c->queue_runs > ENDLESS_RUNS)
         preempted_update(c, g);
     if (cause == CAUSE_REQUESTED_ONLINE && d->host == g->owner)
         g->group.default_owner = g->group.owner;
@@ -230,6 +234,7 @@ void queue_run(struct cluster *c)
     if (!c->queue_woken)
         return;
     c->queue_woken = false;
+    c->queue_runs++;
     groups = queue_sorted(c, &count);
     /* A group that begins may take room that the next one waits for, so settle it first. */
     for (unsigned i = 0; i < count; i++)

@@ -221,6 +221,7 @@ struct cluster {
     struct timers timers;
     struct queue_link queue;
     bool queue_woken; /* Never set between commands. */
+    unsigned queue_runs; /* How often the present command has run the queue. */
     struct group_record *touched, *touched_last;
     uint64_t visit;
 
