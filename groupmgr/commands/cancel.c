@@ -93,6 +93,21 @@ static void halt(struct cluster *c, struct group_record *g)
     keep_online(c, g, PLAN_STOP);
 }
 
+/* Drop the cluster's own plans to start resources that nobody wants. It has made such plans if it
+ * began to start the group while an online waited, which is cancelled now. */
+static void drop_unwanted_starts(struct cluster *c, struct group_record *g)
+{
+    for (unsigned i = 0; i < g->group.resource_count; i++) {
+        struct resource_record *r = resource_record(g->group.resources[i]);
+
+        if (resource_is_wanted(r) || r->plan_cause == CAUSE_REQUESTED_ONLINE)
+            continue;
+        timer_set(c, &r->restart, 0);
+        if ((r->plan & PLAN_START) != 0)
+            plan_set(c, r, resource_runs(r) ? PLAN_STOP : PLAN_NONE, CAUSE_CANCELLED);
+    }
+}
+
 /* -------------------------------------------------------------------- call */
 
 static void cancel_running(struct cluster *c, struct group_record *g)
@@ -128,6 +143,8 @@ static bool cancel_waiting(struct cluster *c, struct group_record *g)
 
     if (next->kind != OPERATION_NONE) {
         wanted_restore(c, g, next);
+        if (c->level >= UNWANTED_START_LEVEL)
+            drop_unwanted_starts(c, g);
         group_note_operation(c, g, next, CAUSE_CANCELLED, ERROR_CANCELLED);
         free(next->instructions);
         memset(next, 0, sizeof *next);

@@ -67,6 +67,8 @@ enum { POWER_CUT_LEVEL = 3 };
 enum { LOOK_AGAIN_LEVEL = 3 };
 /* At this level or higher, a preempted group leaves the queue even if it has nothing to start. */
 enum { PREEMPTED_ONCE_LEVEL = 3 };
+/* At this level or higher, cancelling a queued online drops the starts that only it wanted. */
+enum { UNWANTED_START_LEVEL = 3 };
 /* At this level or higher, clients may set values above common.former_max. At lower levels, only
  * the rules can store such values. Snapshots may contain them at every level. */
 enum { LATER_MAX_LEVEL = 3 };

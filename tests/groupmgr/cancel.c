@@ -284,3 +284,27 @@ Test(cancel, leaves_alone_what_has_failed_in_maintenance)
     check_text(world_states(&w, "db"), "Online: disk Online, app Online, log Online");
     world_teardown(&w);
 }
+
+Test(cancel, starts_that_only_the_waiting_online_wanted_are_dropped_with_it)
+{
+    struct world w;
+
+    world_setup(&w, "A B; db: disk app>disk");
+    world_do(&w, "configure B Capacities memory=1");
+    world_do(&w, "set db Needs memory=2");
+    world_do(&w, "online db on A");
+    world_run(&w);
+    world_do(&w, "stop app");
+    world_run(&w);
+    world_do(&w, "pause A");
+    world_do(&w, "down A");
+    world_do(&w, "up A");
+    check_code(world_do(&w, "online db"), ERROR_CLUSTER_GROUP_QUEUED);
+    world_do(&w, "resume A");
+    cr_assert(world_group(&w, "db")->next.queued, "%s", world_story(&w));
+    check_code(world_do(&w, "cancel db"), 0);
+    world_run(&w);
+    check_text(world_state(&w, "disk"), "Online");
+    check_text(world_state(&w, "app"), "Offline");
+    world_teardown(&w);
+}
