@@ -94,6 +94,7 @@ static int secure_check(struct cli *cli)
         return json_print_value(cli, check);
     if (value_is_true(check, "secured")) {
         fputs("The cluster is secured already.\n", cli->io->out);
+        show_never_up(cli, check, "are");
         return CLI_DONE;
     }
     show_refused(cli, check, "would be");

@@ -12,7 +12,18 @@ bool founder_is_absent(const struct cluster *c, uint32_t id)
     return cluster_node(c, id) == NULL && !cluster_departed(c, id, NULL);
 }
 
-/* Get the name that `peers` gives `address`. The id there may be that of a later namesake. */
+/* Get the name of founder `id`; NULL if `peers` no longer has the founders' names. A peer's `id`
+ * may be that of a later namesake, and its address may have been edited. */
+static const char *name_of(const struct config *file, uint32_t id)
+{
+    for (const struct config_peer *p = file->peers; p < file->peers + file->peer_count; p++)
+        if ((p->founder_id != 0 ? p->founder_id : p->id) == id)
+            return p->name;
+    return NULL;
+}
+
+/* Get the name that `peers` gives `address`. That is a guess, so no node is evicted by it unless an
+ * operator asks. */
 static const char *name_at(const struct config *file, const char *address)
 {
     for (unsigned i = 0; i < file->peer_count; i++)
@@ -27,8 +38,10 @@ uint32_t absent_founder_find(const struct cluster *c, const struct consensus *ra
     struct consensus_server s;
 
     for (unsigned i = 0; consensus_server_at(raft, i, &s); i++) {
-        const char *name = name_at(file, s.address);
+        const char *name = name_of(file, s.id);
 
+        if (name == NULL)
+            name = name_at(file, s.address);
         if (founder_is_absent(c, s.id) &&
             (strcmp(s.address, text) == 0 || (name != NULL && name_equal(name, text))))
             return s.id;
@@ -61,7 +74,7 @@ uint32_t absent_founder_superseded(const struct cluster *c, const struct consens
 
     for (unsigned i = 0; consensus_server_at(raft, i, &s); i++)
         if (s.id != self && founder_is_absent(c, s.id) &&
-            is_superseded(c, raft, s.address, name_at(file, s.address)))
+            is_superseded(c, raft, s.address, name_of(file, s.id)))
             return s.id;
     for (const struct node_keys *k = cluster_next_node_keys(c, NULL); k != NULL;
          k = cluster_next_node_keys(c, k))

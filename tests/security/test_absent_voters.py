@@ -81,6 +81,23 @@ def test_a_founder_loses_its_key_when_a_node_joins_under_its_name_elsewhere():
         expect_revoked(s)
 
 
+def test_a_founder_is_known_by_its_name_when_addresses_in_peers_are_swapped():
+    with Site() as s:
+        for name in ("n1", "n2"):
+            s.found(name, THREE, s.secret())
+        s.wait_until_up("n1", "n2")
+        wait_for(lambda: (s.dir / "n2" / "peers").exists())
+        first = s.address("n3")
+        s.kill("n2")
+        s.ports["n2"], s.ports["n3"] = s.ports["n3"], s.ports["n2"]
+        s.found("n2", THREE, s.secret())
+        wait_for(lambda: s.ask("n1", "node", "show", "n2")["address"] == first)
+        s.wait_until_up("n1", "n2")
+        s.on("n2", "what-if", "evict", "n3")
+        assert "is evicted" not in s.log("n1")
+        assert "have never been up" in s.on("n1", "cluster", "secure", "--check")
+
+
 def test_the_id_of_a_founder_without_a_key_is_retired_when_it_is_replaced_or_evicted():
     five = [*FOUR, "n5"]
     with Site() as s:
