@@ -233,7 +233,10 @@ class Nemesis:
             time.sleep(0.02)
 
     def answers(self, node):
-        with contextlib.suppress(Broken), contextlib.closing(Rpc(self.cluster.socket(node), 0.5)):
+        """A connection proves nothing: a daemon listens before it has read its log."""
+        with contextlib.suppress(Broken, Refused), \
+                contextlib.closing(Rpc(self.cluster.socket(node), 0.5)) as rpc:
+            rpc.call("cluster.status", stale=True)
             return True
         return False
 
