@@ -11,6 +11,7 @@
 #include "groupmgr/state/property.h"
 #include "groupmgr/state/record.h"
 #include "groupmgr/state/refuse.h"
+#include "groupmgr/state/settings_text.h"
 
 /* Give the cluster the new name from the leader's configuration file. The files of all nodes have
  * that name, because a node speaks only to nodes whose files have the same cluster name. */
@@ -56,6 +57,7 @@ uint32_t apply_cluster_set(struct cluster *c, const struct command *cmd, struct 
 {
     enum { REPLAN_LEVEL = 3 };
     struct event e = {.object = OBJECT_CLUSTER, .name = c->name, .cause = CAUSE_CONFIGURED};
+    struct phrase set;
     uint32_t offset_min = c->settings.utc_offset_min;
     uint32_t code = commons_check(c, OBJECT_CLUSTER, &cmd->settings.properties, reply);
 
@@ -67,6 +69,7 @@ uint32_t apply_cluster_set(struct cluster *c, const struct command *cmd, struct 
     if (c->forming_until_ms == 0)
         rescue_stranded(c); /* Groups may have waited for a fencing that is no longer required. */
     room_freed(c);          /* Rules of anti-affinity or preemption may have been relaxed. */
+    e.text = (char *)(uintptr_t)settings_text(c, cmd, &set);
     event_record(c, &e);
     return 0;
 }

@@ -9,6 +9,7 @@
 #include "groupmgr/state/property.h"
 #include "groupmgr/state/record.h"
 #include "groupmgr/state/refuse.h"
+#include "groupmgr/state/settings_text.h"
 #include "groupmgr/state/transition.h"
 
 static uint32_t preferred_check(const struct cluster *c, const struct name_list *owners,
@@ -130,6 +131,6 @@ uint32_t apply_group_set(struct cluster *c, const struct command *cmd, struct re
     group_configured(c, g);
     /* If the group waits for room, its new priority, preferred owners or needs may let it in. */
     room_need_less(c, g);
-    group_note(c, g, CAUSE_CONFIGURED, NULL);
+    group_note(c, g, CAUSE_CONFIGURED, settings_text(c, cmd, &(struct phrase){0}));
     return 0;
 }

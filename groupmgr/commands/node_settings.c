@@ -4,6 +4,7 @@
 #include "groupmgr/rules/rescue.h"
 #include "groupmgr/state/property.h"
 #include "groupmgr/state/refuse.h"
+#include "groupmgr/state/settings_text.h"
 #include "groupmgr/state/transition.h"
 #include "groupmgr/state/waiting.h"
 
@@ -21,7 +22,7 @@ uint32_t apply_node_set(struct cluster *c, const struct command *cmd, struct rep
         return code;
     commons_set(c, OBJECT_NODE, &n->node, &cmd->settings.properties);
     node_configured(c, n);
-    node_note(c, n, CAUSE_CONFIGURED, NULL);
+    node_note(c, n, CAUSE_CONFIGURED, settings_text(c, cmd, &(struct phrase){0}));
     if (c->forming_until_ms == 0 || c->level < WAIT_GOES_ON_LEVEL)
         rescue_stranded(c);
     drains_retry(c);

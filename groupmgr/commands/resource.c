@@ -9,6 +9,7 @@
 #include "groupmgr/state/record.h"
 #include "groupmgr/state/refuse.h"
 #include "groupmgr/state/refused_nodes.h"
+#include "groupmgr/state/settings_text.h"
 #include "groupmgr/state/transition.h"
 #include "groupmgr/state/type_descriptions.h"
 
@@ -129,7 +130,7 @@ uint32_t apply_resource_set(struct cluster *c, const struct command *cmd, struct
     in_force_settle(c, r);
     refusals_clear(c, r); /* With new settings, the handler may accept nodes that it refused. */
     room_need_less(c, group_record(r->resource.group));
-    resource_note(c, r, CAUSE_CONFIGURED);
+    resource_note_settings(c, r, settings_text(c, cmd, &(struct phrase){0}));
     /* A running handler keeps the settings that it was started with. */
     return for_handler && resource_runs(r) ? ERROR_RESOURCE_PROPERTIES_STORED : 0;
 }

@@ -135,8 +135,8 @@ static const struct authorship *step_author(const struct group *g, enum cause ca
                : NULL;
 }
 
-static void resource_event(struct cluster *c, const struct resource_record *r,
-                           enum resource_state from, enum cause cause)
+static struct event resource_event(const struct resource_record *r, enum resource_state from,
+                                   enum cause cause)
 {
     const struct resource *res = &r->resource;
     struct event e = {.object = OBJECT_RESOURCE,
@@ -157,7 +157,7 @@ static void resource_event(struct cluster *c, const struct resource_record *r,
         e.code = 0;
         e.text = res->obstacle;
     }
-    event_record(c, &e);
+    return e;
 }
 
 /* End the maintenance of a resource that is being taken offline. Maintenance lasts while the
@@ -210,7 +210,8 @@ static void resource_move(struct cluster *c, struct resource_record *r, enum res
                            * holds its group back. */
         group_release_hold(c, group_record(res->group));
     digest_touch(c, &r->tracked);
-    resource_event(c, r, from, cause);
+    struct event e = resource_event(r, from, cause);
+    event_record(c, &e);
     maintenance_follow(c, r);
     group_touch(c, group_record(res->group), cause);
 }
@@ -244,8 +245,22 @@ void resource_enter_outcome(struct cluster *c, struct resource_record *r, enum c
 
 void resource_note(struct cluster *c, struct resource_record *r, enum cause cause)
 {
+    struct event e = resource_event(r, r->resource.state, cause);
+
     digest_touch(c, &r->tracked);
-    resource_event(c, r, r->resource.state, cause);
+    event_record(c, &e);
+}
+
+void resource_note_settings(struct cluster *c, struct resource_record *r, const char *text)
+{
+    struct event e = resource_event(r, r->resource.state, CAUSE_CONFIGURED);
+
+    if (text != NULL) {
+        e.code = 0;
+        e.text = (char *)(uintptr_t)text;
+    }
+    digest_touch(c, &r->tracked);
+    event_record(c, &e);
 }
 
 /* ----------------------------------------------------------------- groups */

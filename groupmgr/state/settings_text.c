@@ -1,0 +1,33 @@
+#include "groupmgr/state/settings_text.h"
+
+#include <stdio.h>
+#include <string.h>
+
+enum { SETTINGS_TEXT_LEVEL = 3 };
+
+/* Append `item` to the list. If it does not fit, end the list with "..." and return false. */
+static bool item_append(struct phrase *list, const char *item)
+{
+    size_t len = strlen(list->text);
+    bool fits = len + strlen(item) + sizeof ", , ..." <= sizeof list->text;
+
+    snprintf(list->text + len, sizeof list->text - len, "%s%s", len > 0 ? ", " : "",
+             fits ? item : "...");
+    return fits;
+}
+
+const char *settings_text(const struct cluster *c, const struct command *cmd, struct phrase *ret)
+{
+    const struct property_list *list = &cmd->settings.properties;
+
+    if (c->level < SETTINGS_TEXT_LEVEL)
+        return NULL;
+    ret->text[0] = '\0';
+    if (cmd->settings.has_owners && cmd->kind == COMMAND_GROUP_SET)
+        item_append(ret, "preferred owners");
+    if (cmd->settings.has_owners && cmd->kind == COMMAND_RESOURCE_SET)
+        item_append(ret, "possible owners");
+    for (unsigned i = 0; i < list->count && item_append(ret, list->items[i].name); i++)
+        ;
+    return ret->text[0] != '\0' ? ret->text : NULL;
+}
