@@ -113,6 +113,9 @@ const struct event *cluster_change(const struct cluster *c, unsigned n);
 /* Get the kept events, oldest first: position 0 to cluster_event_count() - 1. */
 const struct event *cluster_event(const struct cluster *c, unsigned position);
 unsigned cluster_event_count(const struct cluster *c);
+/* Get the number of the newest event. Events are numbered from 1, without gaps, equally on all
+ * nodes. */
+uint64_t cluster_event_total(const struct cluster *c);
 
 /* Get the next stamp at which something falls due by itself; UINT64_MAX: none. */
 uint64_t cluster_next_deadline(const struct cluster *c);

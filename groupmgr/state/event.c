@@ -122,6 +122,11 @@ unsigned cluster_event_count(const struct cluster *c)
     return all < EVENTS_MAX ? all : EVENTS_MAX;
 }
 
+uint64_t cluster_event_total(const struct cluster *c)
+{
+    return c->events.total;
+}
+
 const struct event *cluster_event(const struct cluster *c, unsigned position)
 {
     assert(position < cluster_event_count(c));

@@ -21,6 +21,7 @@ struct connection {
     struct caller caller;
     bool follows;         /* The client has called events.follow. */
     bool with_candidates; /* Placement events are sent with their candidates. */
+    uint64_t last_event;  /* Events up to this number are not sent, or not again. */
     bool admitted;        /* A call that needs read or full access has been served. */
     struct seen_hint sighting;
     struct dismissal dismissal;

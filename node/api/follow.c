@@ -1,4 +1,8 @@
-/* events.follow: clients get events on their connection as they happen. */
+/* events.follow: clients get events on their connection as they happen.
+ *
+ * Invariant: a follower gets events in the order of their numbers, and each at most once. It misses
+ * only events that this node no longer keeps, and then sees a gap in the numbers. Numbers are part
+ * of the replicated state, so a follower can go on at any node. */
 #include <utlist.h>
 
 #include "base/log.h"
@@ -13,16 +17,20 @@
 
 enum { EVENTS_WAITING_MAX = 16 << 20 }; /* Bytes of events that a follower may leave unread. */
 
-/* Send `e`. `params` holds its encoding with or without candidates, as `c` wants it, or is empty.
- */
-static void send_event(const struct connection *c, const struct event *e, struct bytes *params)
+/* Send `e`, unless `c` has had it. `params` holds its encoding with or without candidates, as `c`
+ * wants it, or is empty. */
+static void send_event(struct connection *c, const struct event *e, uint64_t number,
+                       struct bytes *params)
 {
+    if (number <= c->last_event)
+        return;
+    c->last_event = number;
     if (params->len == 0) {
         struct view v = api_view(c->api, replica_cluster(c->api->config.replica));
         struct msgpack_sink m;
 
         msgpack_sink_init(&m, params);
-        view_event(&v, e, c->with_candidates, &m.sink);
+        view_event(&v, e, number, c->with_candidates, &m.sink);
     }
     rpc_notify(c->rpc, "event", params);
 }
@@ -37,30 +45,47 @@ void follow_end(struct connection *c)
     DL_DELETE2(c->api->followers, c, prev_follower, next_follower);
 }
 
-/* Send the events since `since` at once, all later ones when they happen. */
+/* Send the kept events that `c` has not had, if their index is above `since`. */
+static void send_kept(struct connection *c, uint64_t since)
+{
+    const struct cluster *cluster = replica_cluster(c->api->config.replica);
+    unsigned count = cluster_event_count(cluster);
+    uint64_t first_number = cluster_event_total(cluster) - count + 1;
+    struct bytes params = BYTES_INIT;
+
+    for (unsigned i = 0; i < count; i++) {
+        bytes_clear(&params);
+        if (cluster_event(cluster, i)->index > since)
+            send_event(c, cluster_event(cluster, i), first_number + i, &params);
+    }
+    bytes_release(&params);
+}
+
+/* Send the events that `since` or `after` asks for at once, all later ones when they happen. */
 void serve_follow(const struct request *r)
 {
     struct connection *c = connection_of(r);
-    struct cluster *cluster = replica_cluster(r->api->config.replica);
-    uint64_t since = cluster_index(cluster);
+    const struct cluster *cluster = replica_cluster(r->api->config.replica);
+    uint64_t newest = cluster_event_total(cluster), since = cluster_index(cluster), after = 0;
     struct bytes result = BYTES_INIT;
     struct msgpack_sink m;
 
     if (limits_refuse_follower(r))
         return;
     loop_gap_note(r->api->config.gap, r->method->name);
+    if (value_get_uint(r->params, "after", &after))
+        since = 0;
     value_get_uint(r->params, "since", &since);
-    c->with_candidates = false;
-    value_get_bool(r->params, "candidates", &c->with_candidates);
+    c->with_candidates = value_is_true(r->params, "candidates");
     msgpack_sink_init(&m, &result);
-    sink_map(&m.sink, 0);
+    sink_map(&m.sink, 2);
+    sink_kv_uint(&m.sink, "number", newest);
+    sink_kv_uint(&m.sink, "epoch", cluster_epoch(cluster));
     rpc_reply(r->rpc, &result);
-    for (unsigned i = 0; i < cluster_event_count(cluster); i++) {
-        bytes_clear(&result);
-        if (cluster_event(cluster, i)->index > since)
-            send_event(c, cluster_event(cluster, i), &result);
-    }
     bytes_release(&result);
+    c->last_event = after;
+    send_kept(c, since);
+    c->last_event = after > newest ? after : newest;
     if (c->follows)
         return;
     c->follows = true;
@@ -88,6 +113,7 @@ void api_on_command(struct api *a)
 {
     const struct cluster *cluster = replica_cluster(a->config.replica);
     unsigned count = cluster_change_count(cluster);
+    uint64_t first_number = cluster_event_total(cluster) - count + 1;
 
     if (a->closing || a->consensus == NULL)
         return;
@@ -101,15 +127,23 @@ void api_on_command(struct api *a)
         for (c = a->followers; c != NULL; c = next) {
             next = c->next_follower;
             if (!drop_if_behind(c))
-                send_event(c, cluster_change(cluster, i), &params[c->with_candidates]);
+                send_event(c, cluster_change(cluster, i), first_number + i,
+                           &params[c->with_candidates]);
         }
         bytes_release(&params[0]);
         bytes_release(&params[1]);
     }
 }
 
+/* A snapshot has taken the place of commands, whose events the followers have not had. */
 void api_on_restored(struct api *a)
 {
-    if (!a->closing && a->consensus != NULL)
-        rights_review(a);
+    if (a->closing || a->consensus == NULL)
+        return;
+    rights_review(a);
+    for (struct connection *c = a->followers, *next; c != NULL; c = next) {
+        next = c->next_follower;
+        if (!drop_if_behind(c))
+            send_kept(c, 0);
+    }
 }

@@ -144,7 +144,8 @@ static const struct method methods[] = {
 
     CALL("events.list", READ, READS, ANSWER(events), INTEGER("since"), INTEGER("limit"),
          BOOL("candidates")),
-    CALL("events.follow", READ, READS, SERVE(follow), INTEGER("since"), BOOL("candidates")),
+    CALL("events.follow", READ, READS, SERVE(follow), INTEGER("since"), INTEGER("after"),
+         BOOL("candidates")),
 
     CALL("why.get", READ, READS, ANSWER(why), NAME, TEXT("kind")),
 

@@ -82,10 +82,12 @@ static void write_event(const struct view *v, const struct event *e, struct sink
     view_authorship(v, "by", e->by, s);
 }
 
-void view_event(const struct view *v, const struct event *e, bool candidates, struct sink *s)
+void view_event(const struct view *v, const struct event *e, uint64_t number, bool candidates,
+                struct sink *s)
 {
     candidates = candidates && e->candidate_count > 0;
-    sink_map(s, EVENT_PAIRS + candidates);
+    sink_map(s, EVENT_PAIRS + 1 + candidates);
+    sink_kv_uint(s, "number", number);
     write_event(v, e, s);
     if (candidates)
         view_candidates(v, "candidates", e->candidates, e->candidate_count, e->node, false, s);
@@ -105,10 +107,11 @@ void view_events(const struct view *v, uint64_t since, uint32_t limit, bool cand
                  struct sink *s)
 {
     unsigned end = cluster_event_count(v->cluster), start = end;
+    uint64_t first_number = cluster_event_total(v->cluster) - end + 1;
 
     while (start > 0 && end - start < limit && cluster_event(v->cluster, start - 1)->index > since)
         start--;
     sink_array(s, end - start);
     for (unsigned i = start; i < end; i++)
-        view_event(v, cluster_event(v->cluster, i), candidates, s);
+        view_event(v, cluster_event(v->cluster, i), first_number + i, candidates, s);
 }

@@ -63,8 +63,10 @@ void view_resources(const struct view *v, const struct group *g, enum view_detai
 void view_resource_brief(const struct view *v, const struct resource *r, enum view_detail detail,
                          struct sink *s);
 void view_resource(const struct view *v, const struct resource *r, struct sink *s);
-/* `candidates`: a placement comes with its candidates. */
-void view_event(const struct view *v, const struct event *e, bool candidates, struct sink *s);
+/* `number`: as cluster_event_total() counts. `candidates`: a placement comes with its candidates.
+ */
+void view_event(const struct view *v, const struct event *e, uint64_t number, bool candidates,
+                struct sink *s);
 /* Show an event of a what-if, `after_ms` after its beginning. */
 void view_whatif_event(const struct view *v, const struct event *e, uint64_t after_ms,
                        struct sink *s);
