@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/guid.h"
 #include "groupmgr/state/affinity.h"
 #include "groupmgr/state/common_property.h"
 #include "groupmgr/state/digest.h"
@@ -14,6 +15,10 @@
 #include "groupmgr/state/transition.h"
 
 #include "groupmgr/state/full_table.h" /* Must be the last include. */
+
+/* From this level on, the GUID of a group or resource stands for its name. So a handle of the C API
+ * means its own object, whatever is renamed or created meanwhile. */
+enum { GUID_LEVEL = 3 };
 
 /* Tables use the lower-case names as keys, so that look-ups ignore case. */
 char *name_fold(const char *name)
@@ -539,9 +544,12 @@ struct group_record *find_group_by_name(const struct cluster *c, const char *nam
 {
     struct group_record *g = NULL;
     char *folded;
+    uint64_t id;
 
     if (name == NULL)
         return NULL;
+    if (c->level >= GUID_LEVEL && guid_parse(name, GUID_GROUP, &id) && find_group(c, id) != NULL)
+        return find_group(c, id);
     folded = name_fold(name);
     HASH_FIND(by_name, c->groups_by_name, folded, strlen(folded), g);
     free(folded);
@@ -560,9 +568,13 @@ struct resource_record *find_resource_by_name(const struct cluster *c, const cha
 {
     struct resource_record *r = NULL;
     char *folded;
+    uint64_t id;
 
     if (name == NULL)
         return NULL;
+    if (c->level >= GUID_LEVEL && guid_parse(name, GUID_RESOURCE, &id) &&
+        find_resource(c, id) != NULL)
+        return find_resource(c, id);
     folded = name_fold(name);
     HASH_FIND(by_name, c->resources_by_name, folded, strlen(folded), r);
     free(folded);
