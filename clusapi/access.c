@@ -119,6 +119,6 @@ DWORD WINAPI ClusterSetAccountAccess(HCLUSTER hCluster, LPCWSTR szAccountSID, DW
         code = session_call(o->session, &call, &a, &answer);
     }
     arena_release(&a);
-    object_release(o);
+    handled_release(o);
     return code;
 }

@@ -64,16 +64,15 @@ static uint32_t cluster_open(LPCWSTR name, DWORD desired, DWORD *ret_granted, vo
         code = session_open_with(&login, &given, &session);
     if (code == ERROR_SUCCESS)
         code = access_grant(session, desired, ret_granted);
-    if (code != ERROR_SUCCESS) {
-        session_release(session);
-        return code;
+    if (code == ERROR_SUCCESS) {
+        bool may_change = (*ret_granted & CLUSAPI_CHANGE_ACCESS) != 0;
+
+        *ret = object_handle_new(HANDLE_CLUSTER, &(struct object){.may_change = may_change,
+                                                                  .cluster_may_change = may_change,
+                                                                  .session = session});
     }
-    struct object *o = xcalloc(1, sizeof *o);
-    o->kind = HANDLE_CLUSTER;
-    o->may_change = (*ret_granted & CLUSAPI_CHANGE_ACCESS) != 0;
-    o->session = session;
-    *ret = handle_new(o);
-    return *ret != NULL ? ERROR_SUCCESS : ERROR_NOT_ENOUGH_MEMORY;
+    session_release(session);
+    return code;
 }
 
 HCLUSTER WINAPI OpenClusterEx(LPCWSTR lpszClusterName, DWORD DesiredAccess, DWORD *GrantedAccess)
@@ -134,7 +133,7 @@ DWORD WINAPI GetClusterInformation(HCLUSTER hCluster, LPWSTR lpszClusterName,
         code = wide_copy_out(name, lpszClusterName, lpcchClusterName);
     }
     arena_release(&a);
-    object_release(o);
+    handled_release(o);
     return code;
 }
 

@@ -164,6 +164,8 @@ static uint32_t connection_attempt(struct connection *c, const struct call *call
             once_note(once, code);
         bytes_release(&params);
     }
+    if (call->ret_message != NULL)
+        *call->ret_message = message != NULL ? message : "";
     if (is_transient(code))
         connection_close(c);
     return code;

@@ -31,17 +31,14 @@ HCLUSTER WINAPI GetClusterFromGroup(HGROUP hGroup)
 HGROUP WINAPI CreateClusterGroup(HCLUSTER hCluster, LPCWSTR lpszGroupName)
 {
     struct call create = {.method = "group.create"};
-    HGROUP group = NULL;
-    struct object *cluster = handle_get(hCluster, HANDLE_CLUSTER);
+    void *group = NULL;
+    struct object *cluster = NULL;
+    uint32_t code = object_get_for_change(hCluster, HANDLE_CLUSTER, &cluster);
 
-    if (cluster == NULL)
-        SetLastError(ERROR_INVALID_HANDLE);
-    else if (!cluster->may_change)
-        SetLastError(ERROR_ACCESS_DENIED);
-    else
-        group = object_create(cluster, hCluster, HANDLE_GROUP, lpszGroupName, &create);
-    object_release(cluster);
-    return group;
+    if (code == ERROR_SUCCESS)
+        code = object_create(cluster, HANDLE_GROUP, lpszGroupName, &create, &group);
+    handled_release(cluster);
+    return handle_or_error(code, group);
 }
 
 DWORD WINAPI DeleteClusterGroup(HGROUP hGroup)
@@ -60,7 +57,6 @@ CLUSTER_GROUP_STATE WINAPI GetClusterGroupState(HGROUP hGroup, LPWSTR lpszNodeNa
 {
     const struct value *group = NULL;
     const char *owner = "";
-    int state = ClusterGroupStateUnknown;
     struct arena a = {0};
 
     uint32_t code = object_read(hGroup, HANDLE_GROUP, &a, &group);
@@ -68,8 +64,7 @@ CLUSTER_GROUP_STATE WINAPI GetClusterGroupState(HGROUP hGroup, LPWSTR lpszNodeNa
         value_get_str(group, "owner", 255, &owner);
         code = wide_copy_out(owner, lpszNodeName, lpcchNodeName);
     }
-    if (!object_state(code, group, &state))
-        state = ClusterGroupStateUnknown;
+    int state = object_state(code, group);
     arena_release(&a);
     return (CLUSTER_GROUP_STATE)state;
 }
@@ -79,15 +74,11 @@ CLUSTER_GROUP_STATE WINAPI GetClusterGroupState(HGROUP hGroup, LPWSTR lpszNodeNa
 static CLUSTER_GROUP_STATE group_progress(HGROUP group)
 {
     const struct value *object = NULL;
-    int state = ClusterGroupStateUnknown;
     struct arena a = {0};
-    bool recovers = false;
 
     uint32_t code = object_read(group, HANDLE_GROUP, &a, &object);
-    if (!object_state(code, object, &state))
-        state = ClusterGroupStateUnknown;
-    else if (state == ClusterGroupFailed && value_get_bool(object, "recovers", &recovers) &&
-             recovers)
+    int state = object_state(code, object);
+    if (state == ClusterGroupFailed && value_is_true(object, "recovers"))
         state = ClusterGroupPending;
     arena_release(&a);
     return (CLUSTER_GROUP_STATE)state;

@@ -1,168 +1,105 @@
 #include "clusapi/handle.h"
 
-#include <assert.h>
 #include <pthread.h>
+#include <stdint.h>
 #include <stdlib.h>
 
 #include "base/memory.h"
-#include "clusapi/session.h"
 
-enum { SLOTS_MAX = 1 << 24 };
+#define uthash_malloc(size) xmalloc(size)
+#include <uthash.h>
 
-struct slot {
-    struct object *object; /* NULL: free. */
-    uint32_t generation;   /* Generation of the object in the slot, or of the last one. */
-    uint32_t next_free;    /* Slot number + 1; 0: none. */
+/* Small numbers that get into a handle by mistake, such as TRUE or an error code, are no handles.
+ */
+enum { NUMBER_FIRST = 0x10000 };
+
+struct entry {
+    uintptr_t number;
+    struct handled *handled;
+    UT_hash_handle hh;
 };
 
 static struct {
     pthread_mutex_t mutex;
-    struct slot *slots; /* Owned, for the life of the process. */
-    uint32_t used;      /* Slots that were ever taken. */
-    uint32_t size;
-    uint32_t first_free; /* Slot number + 1; 0: none. */
-} table = {.mutex = PTHREAD_MUTEX_INITIALIZER};
+    struct entry *entries;
+    uintptr_t next_number;
+} table = {.mutex = PTHREAD_MUTEX_INITIALIZER, .next_number = NUMBER_FIRST};
 
-_Static_assert(sizeof(uintptr_t) == 8, "slot and generation share a pointer's bits");
+_Static_assert(sizeof(uintptr_t) == 8, "numbers are never used again");
 
-/* Make a handle from slot and generation. The low half has the slot number, counted from 1, so that
- * no handle is NULL. Numbers end at SLOTS_MAX, so that no handle is INVALID_HANDLE_VALUE. */
-static void *handle_make(uint32_t slot, uint32_t generation)
+void *handled_retain(void *h)
 {
-    return (void *)(((uintptr_t)generation << 32) | (slot + 1)); // NOLINT
+    atomic_fetch_add(&((struct handled *)h)->references, 1);
+    return h;
 }
 
-static bool slot_take(uint32_t *ret)
+void handled_release(void *h)
 {
-    if (table.first_free != 0) {
-        *ret = table.first_free - 1;
-        table.first_free = table.slots[*ret].next_free;
-        return true;
-    }
-    if (table.used == SLOTS_MAX)
-        return false;
-    if (table.used == table.size) {
-        table.size = table.size == 0 ? 64 : table.size * 2;
-        table.slots = xrealloc(table.slots, table.size * sizeof *table.slots);
-    }
-    *ret = table.used++;
-    table.slots[*ret] = (struct slot){0};
-    return true;
+    struct handled *handled = h;
+
+    if (handled != NULL && atomic_fetch_sub(&handled->references, 1) == 1)
+        handled->free(handled);
 }
 
-/* Find the slot of a live handle of that kind; NULL if there is no such handle. Mutex held. */
-static struct slot *slot_find(const void *handle, enum handle_kind kind)
+void *handle_new(struct handled *h)
 {
-    uint32_t number = (uint32_t)(uintptr_t)handle;
-    if (number == 0 || number > table.used)
-        return NULL;
-    struct slot *s = &table.slots[number - 1];
-    if (s->object == NULL || s->object->kind != kind ||
-        s->generation != (uint32_t)((uintptr_t)handle >> 32))
-        return NULL;
-    return s;
-}
+    struct entry *e = xcalloc(1, sizeof *e);
 
-static void object_free(struct object *o)
-{
-    session_release(o->session);
-    free(o->name);
-    free(o);
-}
-
-void *handle_new(struct object *o)
-{
-    void *handle = NULL;
-    uint32_t number;
-
-    assert(o->kind > HANDLE_NONE && o->kind < HANDLE_KIND_COUNT);
-    o->references = 1;
+    e->handled = handled_retain(h);
     pthread_mutex_lock(&table.mutex);
-    if (slot_take(&number)) {
-        struct slot *s = &table.slots[number];
-        s->object = o;
-        s->generation++;
-        handle = handle_make(number, s->generation);
+    uintptr_t number = e->number = table.next_number++;
+    HASH_ADD(hh, table.entries, number, sizeof e->number, e);
+    pthread_mutex_unlock(&table.mutex);
+    return (void *)number; /* NOLINT(performance-no-int-to-ptr): a handle is a number. */
+}
+
+/* Find the entry of a live handle; NULL if there is none. Mutex held. */
+static struct entry *entry_find(const void *handle)
+{
+    uintptr_t number = (uintptr_t)handle;
+    struct entry *e;
+
+    HASH_FIND(hh, table.entries, &number, sizeof number, e);
+    return e;
+}
+
+void *handle_get(const void *handle, enum handle_kind kind)
+{
+    pthread_mutex_lock(&table.mutex);
+    const struct entry *e = entry_find(handle);
+    void *h = e != NULL && e->handled->kind == kind ? handled_retain(e->handled) : NULL;
+    pthread_mutex_unlock(&table.mutex);
+    return h;
+}
+
+enum handle_kind handle_kind_of(const void *handle)
+{
+    pthread_mutex_lock(&table.mutex);
+    const struct entry *e = entry_find(handle);
+    enum handle_kind kind = e != NULL ? e->handled->kind : HANDLE_NONE;
+    pthread_mutex_unlock(&table.mutex);
+    return kind;
+}
+
+void *handle_take(const void *handle, enum handle_kind kind)
+{
+    struct handled *h = NULL;
+
+    pthread_mutex_lock(&table.mutex);
+    struct entry *e = entry_find(handle);
+    if (e != NULL && e->handled->kind == kind) {
+        h = e->handled;
+        HASH_DEL(table.entries, e);
+        free(e);
     }
     pthread_mutex_unlock(&table.mutex);
-    if (handle == NULL)
-        object_free(o);
-    return handle;
+    return h;
 }
 
-struct object *handle_get(const void *handle, enum handle_kind kind)
+bool handle_close(const void *handle, enum handle_kind kind)
 {
-    struct object *o = NULL;
-    pthread_mutex_lock(&table.mutex);
-    struct slot *s = slot_find(handle, kind);
-    if (s != NULL) {
-        o = s->object;
-        o->references++;
-    }
-    pthread_mutex_unlock(&table.mutex);
-    return o;
-}
+    void *h = handle_take(handle, kind);
 
-/* Copy the object with the new name. The copy takes the place of the old object, which other
- * threads may be reading. */
-static struct object *object_renamed(const struct object *o, const char *name)
-{
-    struct object *renamed = xmalloc(sizeof *renamed);
-
-    *renamed = *o;
-    renamed->references = 1;
-    renamed->name = xstrdup(name);
-    session_retain(renamed->session);
-    return renamed;
-}
-
-static bool is_same(const struct object *a, const struct object *b)
-{
-    return a->kind == b->kind && a->id == b->id && !session_is_foreign(a->session, b->session);
-}
-
-void handle_rename(const struct object *o, const char *name)
-{
-    for (uint32_t i = 0;; i++) {
-        struct object *last = NULL;
-
-        pthread_mutex_lock(&table.mutex);
-        bool more = i < table.used;
-        if (more && table.slots[i].object != NULL && is_same(table.slots[i].object, o)) {
-            last = table.slots[i].object;
-            table.slots[i].object = object_renamed(last, name);
-        }
-        pthread_mutex_unlock(&table.mutex);
-        object_release(last);
-        if (!more)
-            return;
-    }
-}
-
-void object_release(struct object *o)
-{
-    if (o == NULL)
-        return;
-    pthread_mutex_lock(&table.mutex);
-    assert(o->references > 0);
-    bool last = --o->references == 0;
-    pthread_mutex_unlock(&table.mutex);
-    if (last)
-        object_free(o);
-}
-
-bool handle_close(void *handle, enum handle_kind kind)
-{
-    struct object *o = NULL;
-    pthread_mutex_lock(&table.mutex);
-    struct slot *s = slot_find(handle, kind);
-    if (s != NULL) {
-        o = s->object;
-        s->object = NULL;
-        s->next_free = table.first_free;
-        table.first_free = (uint32_t)(s - table.slots) + 1;
-    }
-    pthread_mutex_unlock(&table.mutex);
-    object_release(o);
-    return o != NULL;
+    handled_release(h);
+    return h != NULL;
 }

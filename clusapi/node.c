@@ -34,12 +34,10 @@ HCLUSTER WINAPI GetClusterFromNode(HNODE hNode)
 CLUSTER_NODE_STATE WINAPI GetClusterNodeState(HNODE hNode)
 {
     const struct value *node = NULL;
-    int state = ClusterNodeStateUnknown;
     struct arena a = {0};
 
     uint32_t code = object_read(hNode, HANDLE_NODE, &a, &node);
-    if (!object_state(code, node, &state))
-        state = ClusterNodeStateUnknown;
+    int state = object_state(code, node);
     arena_release(&a);
     return (CLUSTER_NODE_STATE)state;
 }
@@ -56,7 +54,7 @@ static uint32_t node_read_local(struct arena *a, const struct value **ret)
     if (o == NULL)
         return GetLastError();
     uint32_t code = session_call(o->session, &call, a, &status);
-    object_release(o);
+    handled_release(o);
     CloseCluster(cluster);
     if (code != ERROR_SUCCESS)
         return code;

@@ -1,12 +1,13 @@
 #include "clusapi/object.h"
 
+#include <inttypes.h>
 #include <stdlib.h>
 
-#include "base/error.h"
+#include "base/guid.h"
 #include "base/memory.h"
-#include "base/proplist.h"
 #include "base/text.h"
 #include "clusapi/access.h"
+#include "clusapi/answer.h"
 #include "clusapi/session.h"
 #include "clusapi/wide.h"
 
@@ -14,45 +15,71 @@
 
 static const struct {
     const char *get;
-    uint32_t gone; /* Error code if the name now means another object; 0: none. */
+    enum guid_kind guid; /* 0: the object is known by its name alone. */
+    uint32_t not_found;
+    uint32_t gone; /* Error code if the name now means another object. */
 } kinds[HANDLE_KIND_COUNT] = {
-    [HANDLE_GROUP] = {"group.get", ERROR_GROUP_NOT_AVAILABLE},
-    [HANDLE_NODE] = {"node.get", 0}, /* A node that was set up anew is still the same node. */
-    [HANDLE_RESOURCE] = {"resource.get", ERROR_RESOURCE_NOT_AVAILABLE},
+    [HANDLE_CLUSTER] = {"cluster.get"},
+    [HANDLE_GROUP] = {"group.get", GUID_GROUP, ERROR_GROUP_NOT_FOUND, ERROR_GROUP_NOT_AVAILABLE},
+    /* A node that was set up anew has another id, and is still the same node. */
+    [HANDLE_NODE] = {"node.get", 0, ERROR_CLUSTER_NODE_NOT_FOUND},
+    [HANDLE_RESOURCE] = {"resource.get", GUID_RESOURCE, ERROR_RESOURCE_NOT_FOUND,
+                         ERROR_RESOURCE_NOT_AVAILABLE},
+    [HANDLE_NETWORK] = {"network.get", GUID_NETWORK, ERROR_CLUSTER_NETWORK_NOT_FOUND,
+                        ERROR_NETWORK_NOT_AVAILABLE},
+    [HANDLE_INTERFACE] = {"interface.get", GUID_INTERFACE, ERROR_CLUSTER_NETINTERFACE_NOT_FOUND,
+                          ERROR_CLUSTER_NETINTERFACE_NOT_FOUND},
 };
 
-/* Make a handle for the object that `value` describes. */
-static uint32_t object_make(const struct object *via, void *cluster, enum handle_kind kind,
-                            const struct value *value, DWORD granted, void **ret)
-{
-    const char *name;
-    uint64_t id;
+/* ---------------------------------------------------------------- handles */
 
-    if (!value_get_str(value, "name", NAME_BYTES_MAX, &name) || !value_get_uint(value, "id", &id))
-        return RPC_S_CALL_FAILED; /* This is not an answer of this API. */
-    struct object *o = xcalloc(1, sizeof *o);
-    o->kind = kind;
-    o->may_change = (granted & CLUSAPI_CHANGE_ACCESS) != 0;
-    o->session = session_retain(via->session);
-    o->cluster = cluster;
-    o->name = xstrdup(name);
-    o->id = id;
-    *ret = handle_new(o);
-    return *ret != NULL ? ERROR_SUCCESS : ERROR_NOT_ENOUGH_MEMORY;
+static void object_free(struct handled *h)
+{
+    struct object *o = (struct object *)h;
+
+    session_release(o->session);
+    free(o->name);
+    free(o);
 }
 
-static uint32_t object_look_up(const struct object *via, void *cluster, enum handle_kind kind,
-                               LPCWSTR name, DWORD granted, void **ret)
+void *object_handle_new(enum handle_kind kind, const struct object *o)
 {
-    struct call call = {.method = kinds[kind].get};
+    struct object *copy = xmalloc(sizeof *copy);
+
+    *copy = (struct object){.handled = {.kind = kind, .free = object_free},
+                            .may_change = o->may_change,
+                            .cluster_may_change = o->cluster_may_change,
+                            .session = session_retain(o->session),
+                            .name = xstrdup(o->name),
+                            .id = o->id};
+    return handle_new(&copy->handled);
+}
+
+void *handle_or_error(uint32_t code, void *handle)
+{
+    if (code == ERROR_SUCCESS)
+        return handle;
+    SetLastError(code);
+    return NULL;
+}
+
+static uint32_t open_named(const struct object *via, enum handle_kind kind, const char *name,
+                           DWORD granted, void **ret)
+{
+    struct object o = {.may_change = (granted & CLUSAPI_CHANGE_ACCESS) != 0,
+                       .cluster_may_change = via->cluster_may_change,
+                       .session = via->session};
     const struct value *value = NULL;
     struct arena a = {0};
 
-    uint32_t code = wide_to_utf8(name, NAME_BYTES_MAX, &a, &call.name);
-    if (code == ERROR_SUCCESS)
-        code = session_call(via->session, &call, &a, &value);
-    if (code == ERROR_SUCCESS)
-        code = object_make(via, cluster, kind, value, granted, ret);
+    uint32_t code = object_look_up(via->session, kind, name, &a, &value);
+    if (code == ERROR_SUCCESS && (!value_get_uint(value, "id", &o.id) ||
+                                  !value_get_str(value, "name", NAME_BYTES_MAX, &name)))
+        code = RPC_S_CALL_FAILED; /* This is not an answer of this API. */
+    if (code == ERROR_SUCCESS) {
+        o.name = arena_strndup(&a, name, strlen(name));
+        *ret = object_handle_new(kind, &o);
+    }
     arena_release(&a);
     return code;
 }
@@ -60,28 +87,30 @@ static uint32_t object_look_up(const struct object *via, void *cluster, enum han
 void *object_open(void *cluster, enum handle_kind kind, LPCWSTR name, DWORD desired,
                   DWORD *ret_granted)
 {
+    struct object *via = handle_get(cluster, HANDLE_CLUSTER);
+    const char *utf8 = NULL;
     void *handle = NULL;
     DWORD granted = 0;
-    struct object *via = handle_get(cluster, HANDLE_CLUSTER);
+    struct arena a = {0};
 
     uint32_t code = via != NULL ? access_check(desired) : ERROR_INVALID_HANDLE;
     if (code == ERROR_SUCCESS)
         code = access_grant(via->session, desired, &granted);
     if (code == ERROR_SUCCESS)
-        code = object_look_up(via, cluster, kind, name, granted, &handle);
-    object_release(via);
-    if (code != ERROR_SUCCESS)
-        SetLastError(code);
-    else if (ret_granted != NULL)
+        code = wide_to_utf8(name, NAME_BYTES_MAX, &a, &utf8);
+    if (code == ERROR_SUCCESS)
+        code = open_named(via, kind, utf8, granted, &handle);
+    if (code == ERROR_SUCCESS && ret_granted != NULL)
         *ret_granted = granted;
-    return handle;
+    arena_release(&a);
+    handled_release(via);
+    return handle_or_error(code, handle);
 }
 
-void *object_create(const struct object *via, void *cluster, enum handle_kind kind, LPCWSTR name,
-                    struct call *create)
+uint32_t object_create(const struct object *via, enum handle_kind kind, LPCWSTR name,
+                       struct call *create, void **ret)
 {
     const struct value *answer;
-    void *handle = NULL;
     struct arena a = {0};
 
     create->changing = true;
@@ -89,11 +118,9 @@ void *object_create(const struct object *via, void *cluster, enum handle_kind ki
     if (code == ERROR_SUCCESS)
         code = session_call(via->session, create, &a, &answer);
     if (code == ERROR_SUCCESS)
-        code = object_look_up(via, cluster, kind, name, CLUSAPI_ALL_ACCESS, &handle);
+        code = open_named(via, kind, create->name, CLUSAPI_ALL_ACCESS, ret);
     arena_release(&a);
-    if (code != ERROR_SUCCESS)
-        SetLastError(code);
-    return handle;
+    return code;
 }
 
 BOOL object_close(void *handle, enum handle_kind kind)
@@ -106,121 +133,135 @@ BOOL object_close(void *handle, enum handle_kind kind)
 
 void *object_cluster(void *handle, enum handle_kind kind)
 {
-    void *cluster = NULL;
     struct object *o = handle_get(handle, kind);
-    if (o != NULL) {
-        struct object *via = handle_get(o->cluster, HANDLE_CLUSTER);
-        if (via != NULL)
-            cluster = o->cluster;
-        object_release(via);
-    }
-    object_release(o);
-    if (cluster == NULL)
-        SetLastError(ERROR_INVALID_HANDLE);
+
+    if (o == NULL)
+        return handle_or_error(ERROR_INVALID_HANDLE, NULL);
+    void *cluster = object_handle_new(HANDLE_CLUSTER,
+                                      &(struct object){.may_change = o->cluster_may_change,
+                                                       .cluster_may_change = o->cluster_may_change,
+                                                       .session = o->session});
+    handled_release(o);
     return cluster;
+}
+
+uint32_t object_get_for_change(const void *handle, enum handle_kind kind, struct object **ret)
+{
+    struct object *o = handle_get(handle, kind);
+
+    if (o == NULL)
+        return ERROR_INVALID_HANDLE;
+    if (!o->may_change) {
+        handled_release(o);
+        return ERROR_ACCESS_DENIED;
+    }
+    *ret = o;
+    return ERROR_SUCCESS;
+}
+
+uint32_t object_get_second(const struct object *o, const void *handle, enum handle_kind kind,
+                           struct object **ret)
+{
+    struct object *second = handle_get(handle, kind);
+
+    if (handle != NULL && (second == NULL || session_is_foreign(o->session, second->session))) {
+        handled_release(second);
+        return ERROR_INVALID_HANDLE;
+    }
+    *ret = second;
+    return ERROR_SUCCESS;
+}
+
+/* ---------------------------------------------------------------- reading */
+
+const char *object_id_text(enum handle_kind kind, uint64_t id, struct arena *a)
+{
+    if (kinds[kind].guid == 0)
+        return arena_printf(a, "%" PRIu64, id);
+    return arena_printf(a, "%s", guid_format(kinds[kind].guid, id).text);
+}
+
+static bool goes_by_id(const struct object *o)
+{
+    return kinds[o->handled.kind].guid != 0 && session_level(o->session) >= GUID_LEVEL;
+}
+
+const char *object_reference(const struct object *o, struct arena *a)
+{
+    return goes_by_id(o) ? object_id_text(o->handled.kind, o->id, a) : o->name;
+}
+
+/* Read the node whose id is the number in `text`. */
+static uint32_t node_look_up_id(struct session *s, const char *text, struct arena *a,
+                                const struct value **ret)
+{
+    const struct value *nodes = NULL;
+    uint32_t code = session_call(s, &(struct call){.method = "node.list"}, a, &nodes);
+
+    for (uint32_t i = 0; code == ERROR_SUCCESS && i < answer_count(nodes); i++) {
+        if (strcmp(answer_id(&nodes->items[i], HANDLE_NODE, a), text) == 0) {
+            *ret = &nodes->items[i];
+            return ERROR_SUCCESS;
+        }
+    }
+    return code != ERROR_SUCCESS ? code : ERROR_CLUSTER_NODE_NOT_FOUND;
+}
+
+uint32_t object_look_up(struct session *s, enum handle_kind kind, const char *name, struct arena *a,
+                        const struct value **ret)
+{
+    uint32_t code =
+        session_call(s, &(struct call){.method = kinds[kind].get, .name = name}, a, ret);
+
+    if (code == ERROR_CLUSTER_NODE_NOT_FOUND && name[strspn(name, "0123456789")] == '\0')
+        code = node_look_up_id(s, name, a, ret);
+    return code;
+}
+
+uint32_t object_fetch(const struct object *o, struct arena *a, const struct value **ret)
+{
+    enum handle_kind kind = o->handled.kind;
+    bool by_id = goes_by_id(o);
+    uint32_t code = object_look_up(o->session, kind, object_reference(o, a), a, ret);
+
+    /* The object is deleted. Ask by name, to tell whether another object has taken its place. */
+    if (by_id && code == kinds[kind].not_found)
+        code = object_look_up(o->session, kind, o->name, a, ret);
+    uint64_t id;
+    if (code == ERROR_SUCCESS && kinds[kind].guid != 0 && value_get_uint(*ret, "id", &id) &&
+        id != o->id)
+        code = kinds[kind].gone;
+    return code;
 }
 
 uint32_t object_read(void *handle, enum handle_kind kind, struct arena *a, const struct value **ret)
 {
     struct object *o = handle_get(handle, kind);
-    if (o == NULL)
-        return ERROR_INVALID_HANDLE;
-    struct call call = {.method = kinds[kind].get, .name = o->name};
-    uint64_t id;
-    uint32_t code = session_call(o->session, &call, a, ret);
-    if (code == ERROR_SUCCESS && kinds[kind].gone != 0 && value_get_uint(*ret, "id", &id) &&
-        id != o->id)
-        code = kinds[kind].gone;
-    object_release(o);
+    uint32_t code = o != NULL ? object_fetch(o, a, ret) : ERROR_INVALID_HANDLE;
+
+    handled_release(o);
     return code;
 }
 
-/* Get the object behind the second handle of a call, which must be of the same cluster as `o`. */
-static uint32_t object_second(const struct object *o, void *handle, enum handle_kind kind,
-                              struct object **ret)
-{
-    if (handle == NULL)
-        return ERROR_SUCCESS;
-    struct object *second = handle_get(handle, kind);
-    if (second != NULL && !session_is_foreign(o->session, second->session)) {
-        *ret = second;
-        return ERROR_SUCCESS;
-    }
-    object_release(second);
-    return ERROR_INVALID_HANDLE;
-}
-
-static uint32_t change_send(const struct object *o, const struct call *call)
-{
-    const struct value *answer = NULL;
-    struct arena a = {0};
-    uint32_t word;
-
-    uint32_t code = session_call(o->session, call, &a, &answer);
-    if (code == ERROR_SUCCESS)
-        code = value_get_u32(answer, "code", &word) ? word : RPC_S_CALL_FAILED;
-    arena_release(&a);
-    return code;
-}
-
-uint32_t object_change(void *handle, enum handle_kind kind, struct change *change)
-{
-    struct call *call = &change->call;
-    struct object *node = NULL, *provider = NULL;
-    struct bytes instructions = BYTES_INIT;
-    struct object *o = handle_get(handle, kind);
-
-    if (o == NULL)
-        return ERROR_INVALID_HANDLE;
-    uint32_t code = object_second(o, change->node, HANDLE_NODE, &node);
-    if (code == ERROR_SUCCESS)
-        code = object_second(o, change->provider, HANDLE_RESOURCE, &provider);
-    if (code == ERROR_SUCCESS && !o->may_change)
-        code = ERROR_ACCESS_DENIED;
-    if (code == ERROR_SUCCESS)
-        code = wide_convert_buffer(change->buffer, change->buffer_size, &instructions);
-    if (code == ERROR_SUCCESS) {
-        call->changing = true;
-        call->name = o->name;
-        call->node = node != NULL ? node->name : NULL;
-        call->on = provider != NULL ? provider->name : NULL;
-        call->instructions = instructions.data;
-        call->instructions_len = instructions.len;
-        code = change_send(o, call);
-    }
-    bytes_release(&instructions);
-    object_release(provider);
-    object_release(node);
-    object_release(o);
-    return code;
-}
-
-uint32_t object_rename(void *handle, enum handle_kind kind, const char *method, LPCWSTR name)
-{
-    struct change change = {.call.method = method};
-    struct object *o = handle_get(handle, kind);
-    struct arena a = {0};
-    uint32_t code = o != NULL ? wide_to_utf8(name, NAME_BYTES_MAX, &a, &change.call.new_name)
-                              : ERROR_INVALID_HANDLE;
-
-    if (code == ERROR_SUCCESS)
-        code = object_change(handle, kind, &change);
-    if (code == ERROR_SUCCESS)
-        handle_rename(o, change.call.new_name);
-    object_release(o);
-    arena_release(&a);
-    return code;
-}
-
-bool object_state(uint32_t code, const struct value *object, int *ret_state)
+int object_state(uint32_t code, const struct value *object)
 {
     uint32_t state = 0;
+
     if (code == ERROR_SUCCESS && !value_get_u32(object, "state_code", &state))
         code = RPC_S_CALL_FAILED;
-    if (code == ERROR_SUCCESS) {
-        *ret_state = (int)state;
-        return true;
-    }
+    if (code == ERROR_SUCCESS)
+        return (int)state;
     SetLastError(code);
-    return false;
+    return -1;
+}
+
+int object_read_state(void *handle, enum handle_kind kind)
+{
+    const struct value *object = NULL;
+    struct arena a = {0};
+    uint32_t code = object_read(handle, kind, &a, &object);
+    int state = object_state(code, object);
+
+    arena_release(&a);
+    return state;
 }

@@ -32,7 +32,7 @@ HRESOURCE WINAPI CreateClusterResource(HGROUP hGroup, LPCWSTR lpszResourceName,
                                        LPCWSTR lpszResourceType, DWORD dwFlags)
 {
     struct call create = {.method = "resource.create"};
-    HRESOURCE resource = NULL;
+    void *resource = NULL;
     struct arena a = {0};
     struct object *group = handle_get(hGroup, HANDLE_GROUP);
     uint32_t code = ERROR_INVALID_HANDLE;
@@ -44,14 +44,12 @@ HRESOURCE WINAPI CreateClusterResource(HGROUP hGroup, LPCWSTR lpszResourceName,
     if (code == ERROR_SUCCESS)
         code = wide_to_utf8(lpszResourceType, NAME_BYTES_MAX, &a, &create.type);
     if (code == ERROR_SUCCESS) {
-        create.group = group->name;
-        resource = object_create(group, group->cluster, HANDLE_RESOURCE, lpszResourceName, &create);
-    } else {
-        SetLastError(code);
+        create.group = object_reference(group, &a);
+        code = object_create(group, HANDLE_RESOURCE, lpszResourceName, &create, &resource);
     }
     arena_release(&a);
-    object_release(group);
-    return resource;
+    handled_release(group);
+    return handle_or_error(code, resource);
 }
 
 DWORD WINAPI DeleteClusterResource(HRESOURCE hResource)
@@ -71,7 +69,6 @@ CLUSTER_RESOURCE_STATE WINAPI GetClusterResourceState(HRESOURCE hResource, LPWST
 {
     const struct value *resource = NULL;
     const char *owner = "", *group = "";
-    int state = ClusterResourceStateUnknown;
     struct arena a = {0};
 
     uint32_t code = object_read(hResource, HANDLE_RESOURCE, &a, &resource);
@@ -83,8 +80,7 @@ CLUSTER_RESOURCE_STATE WINAPI GetClusterResourceState(HRESOURCE hResource, LPWST
         uint32_t group_code = wide_copy_out(group, lpszGroupName, lpcchGroupName);
         code = owner_code != ERROR_SUCCESS ? owner_code : group_code;
     }
-    if (!object_state(code, resource, &state))
-        state = ClusterResourceStateUnknown;
+    int state = object_state(code, resource);
     arena_release(&a);
     return (CLUSTER_RESOURCE_STATE)state;
 }

@@ -29,6 +29,9 @@ bool route_learn(struct route *r, const struct address *address, const struct va
 bool route_has_answered(struct route *r, const struct address *address);
 /* Replace `address`, which has failed, by the one to try next. *ret_wrapped: all have failed. */
 void route_next(struct route *r, struct address *address, bool *ret_wrapped);
+/* Get the functional level that the cluster has at least; 0 if unknown. */
+uint32_t route_level(struct route *r);
+void route_note_level(struct route *r, uint32_t level);
 /* Get the login with which TCP addresses are called. The first one that is set stays. */
 struct login_choice route_login(struct route *r);
 void route_set_login(struct route *r, const struct login_choice *login);

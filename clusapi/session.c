@@ -173,3 +173,13 @@ uint32_t session_call(struct session *s, const struct call *call, struct arena *
     connection_give(s, c);
     return code;
 }
+
+uint32_t session_level(const struct session *s)
+{
+    return route_level(s->route);
+}
+
+void session_note_level(struct session *s, uint32_t level)
+{
+    route_note_level(s->route, level);
+}

@@ -32,6 +32,11 @@ void session_release(struct session *s);           /* The last call closes it. N
 /* Return whether the two sessions are known to belong to different clusters. */
 bool session_is_foreign(const struct session *a, const struct session *b);
 
+/* Get the functional level that the cluster has at least: what a node told when a connection was
+ * opened, or what session_note_level() was given. */
+uint32_t session_level(const struct session *s);
+void session_note_level(struct session *s, uint32_t level);
+
 /* Make a call and wait for its result, in `a`. If the connection breaks, or the node cannot serve,
  * the call is repeated at the same node and then at the others, with the same client id and
  * sequence number: so a change is made only once, whatever happens on the way.

@@ -90,8 +90,8 @@ HGROUP WINAPI OpenClusterGroupEx(_In_ HCLUSTER hCluster, _In_ LPCWSTR lpszGroupN
                                  _In_ DWORD dwDesiredAccess, _Out_opt_ DWORD *lpdwGrantedAccess);
 BOOL WINAPI CloseClusterGroup(_In_ HGROUP hGroup);
 
-/* Get the handle of the cluster that the group was opened with. It is not a copy: do not close it
- * twice. NULL with ERROR_INVALID_HANDLE once it has been closed. */
+/* Get a new handle of the group's cluster, with the access of the one that the group was opened
+ * through. Close it with CloseCluster. */
 HCLUSTER WINAPI GetClusterFromGroup(_In_ HGROUP hGroup);
 
 HGROUP WINAPI CreateClusterGroup(_In_ HCLUSTER hCluster, _In_ LPCWSTR lpszGroupName);

@@ -326,7 +326,7 @@ Test(group, handles_outlive_a_new_name)
     cr_expect_str_eq(last_call(&w).method, "group.rename");
     cr_expect_str_eq(last_call(&w).name, "DemoGroup");
     cr_expect_eq(DeleteClusterGroup(again), ERROR_SUCCESS);
-    cr_expect_str_eq(last_call(&w).name, "Shop");
+    cr_expect_str_eq(last_call(&w).name, "00000003-0000-0000-0000-000000000007");
     cr_expect(CloseClusterGroup(again));
     cr_expect_eq(SetClusterGroupName(again, L"Shop"), ERROR_INVALID_HANDLE);
     cr_expect(CloseClusterGroup(group));

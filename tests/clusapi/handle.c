@@ -93,12 +93,12 @@ Test(handle, a_group_outlives_the_handle_of_its_cluster)
 {
     HCLUSTER cluster = OpenCluster(NULL);
     HGROUP group = OpenClusterGroup(cluster, L"DemoGroup");
-    cr_expect_eq(GetClusterFromGroup(group), cluster);
     cr_expect(CloseCluster(cluster));
     cr_expect_eq(OfflineClusterGroup(group), ERROR_SUCCESS);
-    cr_expect_null(GetClusterFromGroup(group));
-    cr_expect_eq(GetLastError(), ERROR_INVALID_HANDLE);
+    cluster = GetClusterFromGroup(group);
     cr_expect(CloseClusterGroup(group));
+    cr_expect(CloseClusterGroup(OpenClusterGroup(cluster, L"DemoGroup")));
+    cr_expect(CloseCluster(cluster));
 }
 
 Test(handle, the_table_grows)
@@ -111,7 +111,7 @@ Test(handle, the_table_grows)
         cr_assert_not_null(groups[i]);
     }
     for (unsigned i = 0; i < MANY; i++) {
-        cr_expect_eq(GetClusterFromGroup(groups[i]), cluster);
+        cr_expect_eq(groups[i], (HGROUP)(intptr_t)(int)(intptr_t)groups[i], "it fits into an int");
         cr_expect(CloseClusterGroup(groups[i]));
     }
     CloseCluster(cluster);

@@ -24,7 +24,7 @@ Test(node, has_a_state_and_an_id)
     count = ARRAYSIZE(id);
     cr_expect_eq(GetCurrentClusterNodeId(id, &count), ERROR_SUCCESS);
     cr_expect_eq(wcscmp(id, L"1"), 0);
-    cr_expect_eq(GetClusterFromNode(node), cluster);
+    cr_expect(CloseCluster(GetClusterFromNode(node)));
     cr_expect_null(OpenClusterNode(cluster, L"n9"));
     cr_expect_eq(GetLastError(), ERROR_CLUSTER_NODE_NOT_FOUND);
 

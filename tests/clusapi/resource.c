@@ -79,7 +79,7 @@ Test(resource, creation_and_dependencies_name_what_they_are_about)
     cr_expect_str_eq(fake_call(n1, first).method, "resource.create");
     cr_expect_str_eq(fake_call(n1, first).group, "DemoGroup");
     cr_expect_str_eq(fake_call(n1, first).type, "dummy");
-    cr_expect_eq(GetClusterFromResource(made), cluster);
+    cr_expect(CloseCluster(GetClusterFromResource(made)));
     cr_expect_null(CreateClusterResource(group, L"Web", L"dummy", 2));
     cr_expect_eq(GetLastError(), ERROR_INVALID_PARAMETER);
 
