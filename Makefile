@@ -92,11 +92,12 @@ $(BUILD)/holdfast-monitor: $(BUILD)/resources/main.o $(RESOURCES) $(PLAINNET) $(
 $(BUILD)/holdfast: $(BUILD)/cli/main.o $(CLI) $(PROPERTIES) $(CLIENTNET) $(BASE)
 	@$(if $(V),,echo "  LINK  $@")
 	$(Q)$(CC) $(LDFLAGS) -o $@ $^ -ljansson $(LIBS_CLIENT) $(LIBS_TLS) $(LIBS_BASE)
+# -Bsymbolic-functions: the library calls its own SetEvent(), also if a program has one.
 $(BUILD)/libclusapi.so: $(CLUSAPI) $(CLIENTNET) $(BASE)
 	@$(if $(V),,echo "  LINK  $@")
-	$(Q)$(CC) $(LDFLAGS) -shared -Wl,-soname,libclusapi.so.0 -o $@ $^ $(LIBS_CLIENT) $(LIBS_TLS) $(LIBS_BASE)
+	$(Q)$(CC) $(LDFLAGS) -shared -Wl,-soname,libclusapi.so.0,-Bsymbolic-functions -o $@ $^ $(LIBS_CLIENT) $(LIBS_TLS) $(LIBS_BASE)
 	$(Q)ln -sf libclusapi.so $(BUILD)/libclusapi.so.0
-$(BUILD)/clusapi/%.o: CPPFLAGS += -Iclusapi/include
+$(BUILD)/clusapi/%.o: CPPFLAGS += -Iclusapi/include -DHOLDFAST_C_PRINTF
 $(foreach name,$(DRIVER_NAMES),$(eval $(BUILD)/drivers/$(name): $(call driver_own,$(name))))
 $(BUILD)/drivers/ocf: $(call objects,resources/types/filesystem/machine.c)
 $(DRIVERS): $(DRIVER_KIT) $(BASE)
@@ -174,7 +175,7 @@ $(BUILD)/tests/unit-cli: $(call tests_of,cli) $(CLI) $(PROPERTIES) $(CLIENTNET) 
 $(BUILD)/tests/unit-clusapi: $(call tests_of,clusapi) $(CLUSAPI) $(CLIENTNET) $(BASE)
 	@$(if $(V),,echo "  LINK  $@")
 	$(Q)$(CC) $(LDFLAGS) -o $@ $^ -lcriterion $(LIBS_CLIENT) $(LIBS_TLS) $(LIBS_BASE)
-$(BUILD)/tests/clusapi/%.o: CPPFLAGS += -Iclusapi/include
+$(BUILD)/tests/clusapi/%.o: CPPFLAGS += -Iclusapi/include -DHOLDFAST_C_PRINTF
 
 # `make unit-base` and its kin: build with sanitizers and run one part's tests.
 .PHONY: $(addprefix unit-,$(PARTS) cli clusapi)
@@ -288,7 +289,7 @@ COMPLETION = $(PREFIX)/share/bash-completion/completions
 SAMPLE     = $(PREFIX)/share/holdfast/holdfast.conf
 INSTALLED  = $(PREFIX)/sbin/holdfastd $(PREFIX)/sbin/holdfast-monitor $(PREFIX)/bin/holdfast \
     $(LIBDIR)/libclusapi.so.0 $(LIBDIR)/libclusapi.so $(LIBDIR)/pkgconfig/clusapi.pc \
-    $(addprefix $(PREFIX)/include/clusapi/,$(notdir $(wildcard clusapi/include/*.h))) \
+    $(addprefix $(PREFIX)/include/clusapi/,$(notdir $(wildcard clusapi/include/*.[hH]))) \
     $(MANDIR)/man1/holdfast.1 $(MANDIR)/man5/holdfast.conf.5 $(MANDIR)/man8/holdfastd.8 \
     $(MANDIR)/man8/holdfast-monitor.8 $(COMPLETION)/holdfast $(UNITDIR)/holdfastd.service $(SAMPLE) \
     $(PREFIX)/bin/holdfast-faults $(MANDIR)/man1/holdfast-faults.1 $(COMPLETION)/holdfast-faults \
@@ -331,7 +332,7 @@ install-faults: faults-build
 install-files: install-programs install-faults manuals
 	ln -sf libclusapi.so.0 $(DESTDIR)$(LIBDIR)/libclusapi.so
 	install -d $(DESTDIR)$(PREFIX)/include/clusapi $(DESTDIR)$(LIBDIR)/pkgconfig $(DESTDIR)$(UNITDIR)
-	install -m 644 clusapi/include/*.h $(DESTDIR)$(PREFIX)/include/clusapi
+	install -m 644 clusapi/include/*.[hH] $(DESTDIR)$(PREFIX)/include/clusapi
 	sed -e 's|@includedir@|$(PREFIX)/include/clusapi|' -e 's|@libdir@|$(LIBDIR)|' \
 	    clusapi/clusapi.pc.in > $(DESTDIR)$(LIBDIR)/pkgconfig/clusapi.pc
 	sed -e 's|@sbindir@|$(PREFIX)/sbin|' scripts/holdfastd.service.in > $(DESTDIR)$(UNITDIR)/holdfastd.service

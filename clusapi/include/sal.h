@@ -49,6 +49,26 @@
 #define __deref_opt_out_opt
 #define __deref_out_bcount(size)
 #define __deref_out_ecount(size)
+#define __in_opt_z
+#define __out_z_opt
+#define __inout_z_opt
+#define __in_ecount_z_opt(size)
+#define __in_bcount_z(size)
+#define __out_bcount_z(size)
+#define __out_ecount_z_opt(size)
+#define __out_ecount_full(size)
+#define __out_bcount_full(size)
+#define __inout_ecount_z(size)
+#define __inout_ecount_part(size, length)
+#define __inout_bcount_part(size, length)
+#define __deref_out_z
+#define __deref_out_z_opt
+#define __deref_out_ecount_opt(size)
+#define __deref_out_bcount_opt(size)
+#define __field_ecount(size)
+#define __field_bcount(size)
+#define __format_string
+#define __analysis_assume(expression)
 #define __checkReturn
 #define __nullterminated
 #define __nullnullterminated
@@ -157,5 +177,43 @@
 #define _Frees_ptr_opt_
 #define _Function_class_(name)
 #define _IRQL_requires_max_(level)
+#define _In_reads_opt_z_(size)
+#define _Inout_updates_opt_z_(size)
+#define _Inout_updates_to_opt_(size, count)
+#define _Inout_updates_bytes_to_opt_(size, count)
+#define _Out_writes_all_opt_(size)
+#define _Out_writes_bytes_all_opt_(size)
+#define _Outptr_opt_result_buffer_(size)
+#define _Outptr_opt_result_bytebuffer_(size)
+#define _Outptr_result_buffer_maybenull_(size)
+#define _Outptr_result_bytebuffer_maybenull_(size)
+#define _Outptr_opt_result_maybenull_z_
+#define _Deref_out_
+#define _Deref_out_opt_
+#define _Deref_out_z_
+#define _Deref_post_z_
+#define _In_count_(size)
+#define _In_bytecount_(size)
+#define _Out_cap_(size)
+#define _Out_z_cap_(size)
+#define _Out_bytecap_(size)
+#define _Always_(annotations)
+#define _Pre_satisfies_(expression)
+#define _Post_satisfies_(expression)
+#define _Post_equal_to_(expression)
+#define _Post_equals_last_error_
+#define _Post_maybenull_
+#define _Post_writable_byte_size_(size)
+#define _Post_readable_size_(size)
+#define _Result_nullonfailure_
+#define _Field_size_part_(size, count)
+#define _Scanf_format_string_
+#define _Check_return_opt_
+#define _Acquires_lock_(lock)
+#define _Releases_lock_(lock)
+#define _Requires_lock_held_(lock)
+#define _Requires_lock_not_held_(lock)
+#define _Guarded_by_(lock)
+#define _Interlocked_operand_
 
 #endif

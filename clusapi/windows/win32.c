@@ -1,7 +1,6 @@
-/* The few functions of Windows itself that windows.h declares. */
+/* The last error, sleep and ticks of windows_base.h. */
 #include <errno.h>
 #include <sched.h>
-#include <stdlib.h>
 #include <time.h>
 #include <wchar.h>
 
@@ -55,26 +54,6 @@ ULONGLONG WINAPI GetTickCount64(void)
 DWORD WINAPI GetTickCount(void)
 {
     return (DWORD)clock_boot_ms();
-}
-
-HLOCAL WINAPI LocalAlloc(UINT uFlags, SIZE_T uBytes)
-{
-    if ((uFlags & ~LPTR) != 0) {
-        SetLastError(ERROR_INVALID_PARAMETER);
-        return NULL;
-    }
-    /* On Windows, a block of zero bytes is valid. */
-    SIZE_T size = uBytes > 0 ? uBytes : 1;
-    HLOCAL memory = uFlags & LMEM_ZEROINIT ? calloc(1, size) : malloc(size);
-    if (memory == NULL)
-        SetLastError(ERROR_NOT_ENOUGH_MEMORY);
-    return memory;
-}
-
-HLOCAL WINAPI LocalFree(HLOCAL hMem)
-{
-    free(hMem);
-    return NULL;
 }
 
 int WINAPI lstrlenW(LPCWSTR lpString)
