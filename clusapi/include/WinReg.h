@@ -1,0 +1,1 @@
+#include "windows.h" /* Programs for Windows include it by this name, too. */

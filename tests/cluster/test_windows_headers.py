@@ -1,0 +1,139 @@
+"""The part of Windows itself that libclusapi has, as a user's compiler sees it."""
+
+import ctypes
+import os
+import re
+import signal
+import subprocess
+
+import pytest
+from harness import BIN, TOP
+
+PROGRAMS = TOP / "tests" / "clusapi" / "programs" / "windows"
+INCLUDE = TOP / "clusapi" / "include"
+ENV = dict(os.environ, PKG_CONFIG_PATH=str(BIN), LD_LIBRARY_PATH=str(BIN), LC_ALL="C")
+C = ["gcc -xc -std=c11", "gcc -xc -std=gnu17 -O2 -D_FORTIFY_SOURCE=2",
+     "clang -xc -std=c11 -O2 -D_FORTIFY_SOURCE=2", "clang -xc -std=c17"]
+CXX = ["g++ -xc++ -std=c++17 -O1 -D_FORTIFY_SOURCE=2", "clang++ -xc++ -std=c++17"]
+FORMATS = """\
+Büro Büro Büro Büro Büro ü
+Büro Büro n1 1099511627776
+puts
+no arguments
+ü
+-2 4294967294 FFFFFFFE -2 -2 -2 -2 4294967294
+-2 -2 1 2 3 4 -2 4294967294
+Büro -2 1099511627776
+Büro  |    Bü|4294967294 n1
+2 node 12 7
+-5000000000 1099511627776 1099511627776 0.5 5
+-5000000000 1099511627776 n1
+-5000000000 narrow
+once 1
+6 '   '
+"""
+
+
+def compile_source(compiler, source, *more, link=True):
+    """Compiles without a warning. `source` is a path or the text itself."""
+    flags = subprocess.run(["pkg-config", "--cflags", *["--libs"] * link, "clusapi"], env=ENV,
+                           check=True, text=True, capture_output=True).stdout.split()
+    text = source if isinstance(source, str) else None
+    if link and BIN.name == "debug":
+        if compiler.startswith("clang"):
+            pytest.skip("the library has gcc's sanitizers")
+        flags.append("-fsanitize=address,undefined")
+    done = subprocess.run([*compiler.split(), "-" if text else source, *flags, "-Wall", *more],
+                          input=text, text=True, capture_output=True, check=False)
+    assert (done.returncode, done.stderr) == (0, ""), source
+
+
+def output_of(compiler, source, folder, *more):
+    compile_source(compiler, source, "-o", folder / "program", *more)
+    return subprocess.run([folder / "program"], env=ENV, check=True, timeout=60,
+                          capture_output=True).stdout.decode()
+
+
+@pytest.mark.parametrize("compiler", C + CXX)
+def test_formats_of_windows_and_of_linux_both_print_right(compiler, tmp_path):
+    assert output_of(compiler, PROGRAMS / "formats.c", tmp_path, "-Wextra") == FORMATS
+
+
+@pytest.mark.parametrize("compiler", [*CXX, "g++ -std=c++11 -DHOLDFAST_NO_OLD_SAL"])
+def test_cxx_has_the_same_in_std_and_takes_arrays(compiler, tmp_path):
+    assert output_of(compiler, PROGRAMS / "classes.cpp", tmp_path).splitlines() == [
+        "Büro 5000000000", "literal", "cout", "-1 n1", "abcdefg", "n2", "1234567", "123", "3"]
+
+
+@pytest.mark.parametrize(("flags", "printed"), [([], "n1"), (["-DHOLDFAST_C_PRINTF"], "n")])
+def test_the_c_librarys_printf_can_be_kept(flags, printed, tmp_path):
+    source = '#include <windows.h>\nint main(void) { wprintf(L"%s", L"n1"); return 0; }'
+    assert output_of(C[0], source, tmp_path, *flags) == printed
+
+
+def test_printf_writes_to_a_stream_that_other_code_has_made_wide(tmp_path):
+    source = '#include <windows.h>\nint main(void) { fwide(stdout, 1); printf("n%d", 1); }'
+    assert output_of(C[0], source, tmp_path) == "n1"
+
+
+def test_a_program_can_keep_its_own_helpers(tmp_path):
+    source = """#include <windows.h>
+        static const char *SetEvent(void) { return "mine"; }
+        int main(void) { puts(SetEvent()); return (int)GetLastError(); }"""
+    assert output_of(C[0], source, tmp_path, "-DHOLDFAST_MINIMAL_WINDOWS") == "mine\n"
+
+
+@pytest.mark.parametrize(("spellings", "name"), [
+    ("windows.h Windows.h WINDOWS.H winbase.h WinBase.h Winbase.h", "CreateEvent"),
+    ("windef.h WinDef.h winnt.h WinNT.h wtypes.h WTypes.h basetsd.h BaseTsd.h", "DWORD_PTR"),
+    ("winreg.h WinReg.h", "REG_SZ"), ("winnls.h", "CP_UTF8"),
+    ("process.h Process.h", "_beginthreadex"), ("specstrings.h SpecStrings.h sal.h", "_In_ int"),
+    ("winerror.h WinError.h Winerror.h", "ERROR_BADKEY"),
+    ("sdkddkver.h SDKDDKVer.h", "_WIN32_WINNT"), ("tchar.h TChar.h Tchar.h TCHAR.H", "_tcslen"),
+    ("strsafe.h StrSafe.h Strsafe.h", "StringCchCopy"),
+    ("ClusAPI.h clusapi.h ClusApi.h Clusapi.h clusApi.h ClusAPI.H CLUSAPI.H", "OpenCluster"),
+    ("resapi.h ResApi.h ResAPI.h Resapi.h RESAPI.H", "ResUtilFindSzProperty")])
+def test_a_header_is_found_under_each_spelling(spellings, name):
+    for header in spellings.split():
+        compile_source(C[0], f"#include <{header}>\n__typeof__({name}) *used;\n", "-fsyntax-only",
+                       "-Wpedantic", link=False)
+
+
+@pytest.mark.parametrize("compiler", [C[1], C[3], *CXX])
+@pytest.mark.parametrize("order", [1, -1])
+def test_headers_of_linux_may_come_before_or_after(compiler, order):
+    linux = """assert.h complex.h dirent.h err.h fcntl.h inttypes.h malloc.h math.h netdb.h
+        pthread.h signal.h stdio.h syslog.h termios.h unistd.h wchar.h arpa/inet.h arpa/nameser.h
+        linux/input.h sys/socket.h sys/stat.h sys/wait.h""".split()
+    if "++" in compiler:
+        linux += "atomic chrono condition_variable cstdio cwchar fstream future mutex".split()
+    headers = [["windows.h", "tchar.h", "strsafe.h"], linux][::order]
+    source = "".join(f"#include <{header}>\n" for group in headers for header in group)
+    compile_source(compiler, source, "-fsyntax-only", link=False)
+
+
+@pytest.mark.skipif(BIN.name == "debug", reason="Python cannot load a library with sanitizers")
+def test_each_declared_function_is_exported():
+    library = ctypes.CDLL(str(BIN / "libclusapi.so"))
+    names = []
+    for header in [*INCLUDE.glob("windows_*.h"), INCLUDE / "strsafe.h"]:
+        for part in re.findall(r"^HOLDFAST_EXPORTS_BEGIN$(.*?)^HOLDFAST_EXPORTS_END$",
+                               header.read_text(), re.S | re.M):
+            names += re.findall(r"^(?!typedef)\w[\w *]*?(\w+)\(", part, re.M)
+    assert {"SetEvent", "_wcsicmp", "StringCbCatExA"} <= set(names)
+    assert [name for name in names if not hasattr(library, name)] == []
+
+
+def test_a_handler_takes_ctrl_c_and_is_told_of_the_end(tmp_path):
+    compile_source(C[0], PROGRAMS / "control.c", "-o", tmp_path / "control")
+    with subprocess.Popen([tmp_path / "control"], env=ENV, text=True,
+                          stdout=subprocess.PIPE) as program:
+        try:
+            assert program.stdout.readline() == "ready\n"
+            program.send_signal(signal.SIGINT)
+            assert program.stdout.readline() == "event 0\n"
+            program.terminate()
+            assert program.stdout.readline() == "event 6\n"
+            assert program.wait(60) == -signal.SIGTERM
+        finally:
+            program.kill()
