@@ -16,6 +16,7 @@
 #include <uv.h>
 
 #include "base/value.h"
+#include "resources/control.h"
 
 struct monitor;
 
@@ -158,11 +159,16 @@ void monitor_watch(struct monitor *m, uint64_t id, uint64_t operation, bool watc
 /* End the resource at once, whatever its state, and forget it. changed() reports OFFLINE when it
  * has ended. */
 void monitor_terminate(struct monitor *m, uint64_t id);
-/* Send the resource a control code of its type: the type's header says what `code` and `input`
- * mean. Returns ERROR_NOT_READY while the link is down. Otherwise returns 0, and `done` is called
- * once, later, with the result (but not after monitor_close()). */
-uint32_t monitor_control(struct monitor *m, uint64_t id, uint32_t code, const uint8_t *input,
-                         size_t len, void (*done)(uint32_t code, void *data), void *data);
+
+enum {
+    MONITOR_CONTROL_GRACE_MS = 200, /* For the monitor's answer, after the control's time. */
+    MONITOR_CONTROL_BACKLOG_BYTES_MAX = 512 * 1024, /* With more unsent, controls are refused. */
+};
+/* Send a control to the handler of a resource. `done` is called once, perhaps from inside this
+ * call, and MONITOR_CONTROL_GRACE_MS after the control's time at the latest; also after
+ * monitor_close(). A control may overtake orders that wait. */
+void monitor_control(struct monitor *m, uint64_t id, const struct control *control,
+                     control_done done, void *data);
 
 /* Test whether the watchdog resets this node: feed it once more and then stop feeding it, whatever
  * runs here. The reset is due within `timeout_ms`. If the node has not been reset after `lasts_ms`,

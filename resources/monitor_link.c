@@ -137,11 +137,6 @@ struct orders *monitor_orders(struct monitor *m)
     return &m->orders;
 }
 
-bool monitor_is_closed(const struct monitor *m)
-{
-    return m->state == LINK_CLOSED;
-}
-
 struct monitor_clocks *monitor_clocks(struct monitor *m)
 {
     return &m->clocks;
@@ -605,6 +600,11 @@ bool monitor_knows_configure(const struct monitor *m)
 bool monitor_runs_drivers(const struct monitor *m)
 {
     return m->revision >= 6;
+}
+
+bool monitor_runs_controls(const struct monitor *m)
+{
+    return m->revision >= 7;
 }
 
 void monitor_shutdown(struct monitor *m, void (*done)(void *data), void *data)

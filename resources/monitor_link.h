@@ -1,4 +1,5 @@
-/* Shared by monitor_link.c, which keeps the link, and monitor_orders.c, which uses it. */
+/* Shared by monitor_link.c, which keeps the link, and monitor_orders.c and monitor_control.c, which
+ * use it. */
 #ifndef HOLDFAST_RESOURCES_MONITOR_LINK_H
 #define HOLDFAST_RESOURCES_MONITOR_LINK_H
 
@@ -30,7 +31,6 @@ void monitor_orders_forget(struct monitor *m);
 
 /* Get the connection; NULL unless the link is ready. */
 struct rpc_conn *monitor_conn(const struct monitor *m);
-bool monitor_is_closed(const struct monitor *m);
 struct monitor_clocks *monitor_clocks(struct monitor *m);
 /* Ask for a sign of life, unless one was asked for lately: see monitor_silent_ms(). */
 void monitor_ping(struct monitor *m);
@@ -38,5 +38,7 @@ void monitor_ping(struct monitor *m);
 void monitor_send_shutdown(struct rpc_conn *conn);
 /* Return whether the monitor knows the order `configure`. Valid while the link is ready. */
 bool monitor_knows_configure(const struct monitor *m);
+/* Return whether the monitor passes programs' controls on. Valid while the link is ready. */
+bool monitor_runs_controls(const struct monitor *m);
 
 #endif

@@ -228,45 +228,6 @@ void monitor_set_lease(struct monitor *m, uint64_t incarnation, uint64_t asked_m
     monitor_ping(m);
 }
 
-struct control {
-    const struct monitor *monitor;
-    void (*done)(uint32_t code, void *data);
-    void *data;
-};
-
-static void monitor_on_controlled(uint32_t code, const char *message, const struct value *result,
-                                  void *data)
-{
-    struct control *control = data;
-
-    (void)message;
-    (void)result;
-    if (!monitor_is_closed(control->monitor))
-        control->done(code, control->data);
-    free(control);
-}
-
-uint32_t monitor_control(struct monitor *m, uint64_t id, uint32_t code, const uint8_t *input,
-                         size_t len, void (*done)(uint32_t code, void *data), void *data)
-{
-    struct rpc_conn *conn = monitor_conn(m);
-    struct control *control;
-    struct message message;
-    struct sink *s;
-
-    if (conn == NULL)
-        return ERROR_NOT_READY;
-    control = xcalloc(1, sizeof *control);
-    *control = (struct control){m, done, data};
-    s = message_begin(&message, 3);
-    sink_kv_uint(s, "id", id);
-    sink_kv_uint(s, "code", code);
-    sink_kv_bin(s, "input", input, len);
-    rpc_call(conn, "control", &message.bytes, 0, monitor_on_controlled, control);
-    bytes_release(&message.bytes);
-    return 0;
-}
-
 struct trial_order {
     monitor_trial_done done;
     void *data;

@@ -179,3 +179,46 @@ uint32_t monitor_resource_read(const struct value *v, struct monitor_resource *r
     *ret = r;
     return 0;
 }
+
+void monitor_control_write(uint64_t id, const struct control *control, struct sink *s)
+{
+    sink_map(s, 4);
+    sink_kv_uint(s, "id", id);
+    sink_kv_uint(s, "code", control->code);
+    sink_kv_bin(s, "input", control->input, control->len);
+    sink_kv_uint(s, "until_ms", control->until_ms);
+}
+
+uint32_t monitor_control_read(const struct value *v, uint64_t *ret_id, struct control *ret)
+{
+    struct control c;
+    uint64_t id;
+
+    if (!value_get_uint(v, "id", &id) || !value_get_u32(v, "code", &c.code) ||
+        !value_get_bin(v, "input", &c.input, &c.len) || c.len > CONTROL_BYTES_MAX ||
+        !value_get_uint(v, "until_ms", &c.until_ms))
+        return ERROR_INVALID_PARAMETER;
+    *ret_id = id;
+    *ret = c;
+    return 0;
+}
+
+void control_answer_write(const struct control_answer *answer, struct sink *s)
+{
+    sink_map(s, 3);
+    sink_kv_uint(s, "code", answer->code);
+    sink_kv_str(s, "text", answer->text != NULL ? answer->text : "");
+    sink_kv_bin(s, "output", answer->output, answer->len);
+}
+
+uint32_t control_answer_read(const struct value *v, struct control_answer *ret)
+{
+    struct control_answer a = {0};
+
+    if (!value_get_u32(v, "code", &a.code) ||
+        !value_get_str(v, "text", CONTROL_TEXT_BYTES_MAX, &a.text) ||
+        !value_get_bin(v, "output", &a.output, &a.len) || a.len > CONTROL_BYTES_MAX)
+        return ERROR_INVALID_DATA;
+    *ret = a;
+    return 0;
+}

@@ -18,7 +18,9 @@
  *   fail       {id, operation}
  *   terminate  {id}
  *   watch      {id, operation, watched}
- *   control    {id, code, input: bin}
+ *   control    {id, code, input: bin, until_ms}
+ *                -> {code, text, output: bin} the handler's answer (revision 7). An error in its
+ *                                             place says that no handler has seen the control
  *   try_watchdog {}                           monitor_try_watchdog()
  *                -> {timeout_ms, lasts_ms}
  *   ping       {}                             answered at once
@@ -51,6 +53,7 @@
  *   4            tells `exposed`
  *   5            knows `configure`
  *   6            knows `destination` and `may_stay`; tells `ended` and `obstacle`; runs drivers
+ *   7            knows controls with a time, an output, and the codes of programs
  *
  * A monitor that does not know `budget_ms` uses 0: it ends resources sooner than the other nodes
  * expect, which is safe. One that does not know `may_stay` has no type that could stay. A daemon
@@ -63,7 +66,7 @@
 #include "net/rpc.h"
 #include "resources/monitor.h"
 
-enum { MONITOR_PROTOCOL_VERSION = 1, MONITOR_PROTOCOL_REVISION = 6 };
+enum { MONITOR_PROTOCOL_VERSION = 1, MONITOR_PROTOCOL_REVISION = 7 };
 
 /* Limits for both sides. The answer to `attach` may list the 65536 resources that a node can
  * have. */
@@ -83,5 +86,15 @@ uint32_t monitor_stop_read(const struct value *v, struct bytes *ret_bytes,
 void monitor_resource_write(const struct monitor_resource *r, struct sink *s);
 /* Strings borrow from `v`. */
 uint32_t monitor_resource_read(const struct value *v, struct monitor_resource *ret);
+
+/* The input that monitor_control_read() returns borrows from `v`. ERROR_INVALID_PARAMETER if a
+ * member is missing, wrong or too long. */
+void monitor_control_write(uint64_t id, const struct control *control, struct sink *s);
+uint32_t monitor_control_read(const struct value *v, uint64_t *ret_id, struct control *ret);
+
+/* Write and read the answer to a control, without `refused`. Nodes pass it on in the same form.
+ * Text and output borrow from `v`. ERROR_INVALID_DATA if a member is missing, wrong or too long. */
+void control_answer_write(const struct control_answer *answer, struct sink *s);
+uint32_t control_answer_read(const struct value *v, struct control_answer *ret);
 
 #endif

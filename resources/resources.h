@@ -26,6 +26,7 @@
  *
  *   monitor.h            the daemon's link: orders out, reports in
  *   types.h              the resource types and their properties, as data
+ *   control.h            requests of programs to a handler, and what they never disturb
  *   monitor_protocol.h   what goes over the socket
  *   fence_agent.h        one call of a fence agent, by the daemon itself
  *

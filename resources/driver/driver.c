@@ -363,12 +363,21 @@ static int serve(struct driver *d, const struct driver_ops *ops)
     }
 }
 
+/* Get a number that the guardian has put into the environment of a control. */
+static uint32_t told(const char *name)
+{
+    const char *text = getenv(name);
+
+    return text != NULL ? (uint32_t)strtoul(text, NULL, 10) : 0;
+}
+
 int driver_main(int argc, char **argv, const struct driver_ops *ops)
 {
     static struct driver d = {.holds = GUARDIAN_DRIVER_HOLDS};
     bool serves = argc >= 2 && strcmp(argv[1], "serve") == 0;
+    bool controls = argc >= 2 && strcmp(argv[1], "control") == 0 && ops->control != NULL;
 
-    if (!serves && (argc < 2 || strcmp(argv[1], "clean-up") != 0)) {
+    if (!serves && !controls && (argc < 2 || strcmp(argv[1], "clean-up") != 0)) {
         if (ops->command != NULL && argc >= 2)
             return ops->command(argc, argv);
         fprintf(stderr, "%s: only holdfast-monitor runs this program\n", argv[0]);
@@ -385,6 +394,8 @@ int driver_main(int argc, char **argv, const struct driver_ops *ops)
     driver_secrets_recall(&d);
     if (serves)
         return serve(&d, ops);
+    if (controls)
+        return ops->control(&d, told("HOLDFAST_CONTROL_FUNCTION"), told("HOLDFAST_TIMEOUT_MS"));
     /* A guardian that is older than this program has left the kinds that it does not know. */
     if (holds_end(d.holds, true) && ops->clean_up != NULL)
         ops->clean_up(&d);

@@ -64,6 +64,11 @@ struct driver_ops {
      * repeated until it drops that hold. Without one it gets two seconds, and is left out when the
      * lease has ended. Starts nothing. May be NULL. */
     void (*clean_up)(struct driver *d);
+    /* Carry out a control, in a process of its own beside the one that serves the resource: see
+     * resources/types/control_command.h for input, output and the exit status, which this returns.
+     * It is killed after `time_ms`, and when the resource stops. It must neither take nor drop
+     * holds: use program_become(), not program_run(). Only for types with a `control_property`. */
+    int (*control)(struct driver *d, uint32_t function, uint32_t time_ms);
     /* Serve a command line other than the monitor's; returns the exit status. May be NULL. */
     int (*command)(int argc, char **argv);
 };

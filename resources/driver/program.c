@@ -19,21 +19,34 @@
 
 enum { PROGRESS_MS = 60000, BUDGET_LOOK_MS = 50 };
 
-static _Noreturn void become(const struct program *p, int report, pid_t driver)
+/* Replace this process by the program, which ends with `parent`. Returns only on failure. */
+static void execute(const struct program *p, pid_t parent)
 {
-    setpgid(0, 0);
-    holds_note_program(GUARDIAN_DRIVER_HOLDS, getpid());
     signal(SIGPIPE, SIG_DFL);
     for (const char *const *entry = p->environment; entry != NULL && *entry != NULL; entry++)
         putenv((char *)(uintptr_t)*entry);
     if (p->user == NULL || exec_become_user(p->user)) {
         /* A driver that replaces this one must not find the program still at work. */
         prctl(PR_SET_PDEATHSIG, SIGKILL);
-        if (getppid() == driver)
+        if (getppid() == parent)
             execvp(p->argv[0], (char *const *)(uintptr_t)p->argv);
     }
+}
+
+static _Noreturn void become(const struct program *p, int report, pid_t driver)
+{
+    setpgid(0, 0);
+    holds_note_program(GUARDIAN_DRIVER_HOLDS, getpid());
+    execute(p, driver);
     int error = errno;
     _exit(write(report, &error, sizeof error) > 0 ? 127 : 126);
+}
+
+int program_become(const struct program *p)
+{
+    execute(p, getppid());
+    driver_log("%s cannot be run: %s", p->argv[0], strerror(errno));
+    return 127;
 }
 
 /* Return whether the child has ended by `end_ms`. */

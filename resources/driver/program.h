@@ -40,6 +40,9 @@ struct program_result {
 /* The program's output goes straight to the driver's standard error, the resource's log: a daemon
  * that inherits it must be able to write on when the driver is replaced. */
 void program_run(const struct program *p, struct program_result *ret);
+/* Replace this process by the program, for control() of struct driver_ops. Only `argv`,
+ * `environment` and `user` count. If that fails, log why and return an exit status. */
+int program_become(const struct program *p);
 /* Get the last line of the tail that begins with `prefix`, without the prefix. "" as the prefix
  * finds the last line that is not empty. Returns "" if there is none. */
 const char *program_last_line(const struct program_result *r, const char *prefix, struct arena *a);

@@ -233,21 +233,6 @@ static uint32_t order_watch(struct host *h, const struct value *params)
     return 0;
 }
 
-static uint32_t order_control(struct host *h, const struct value *params)
-{
-    const uint8_t *input;
-    struct unit *u;
-    uint64_t id;
-    uint32_t code;
-    size_t len;
-
-    if (!value_get_uint(params, "id", &id) || !value_get_u32(params, "code", &code) ||
-        !value_get_bin(params, "input", &input, &len))
-        return ERROR_INVALID_PARAMETER;
-    u = find_unit(h, id);
-    return u == NULL ? ERROR_RESOURCE_NOT_ONLINE : unit_control(u, code, input, len);
-}
-
 static uint32_t order_shutdown(struct host *h, const struct value *params)
 {
     (void)params;
@@ -309,11 +294,15 @@ static void host_on_request(struct rpc_conn *c, struct rpc_request *r, const cha
         const char *method;
         uint32_t (*obey)(struct host *h, const struct value *params);
     } orders[] = {
-        {"online", order_online},   {"offline", order_offline},
-        {"fail", order_fail},       {"terminate", order_terminate},
-        {"control", order_control}, {"shutdown", order_shutdown},
-        {"watch", order_watch},     {"configure", order_configure},
-        {"try_watchdog", NULL}, /* Sends its own reply. */
+        {"online", order_online},
+        {"offline", order_offline},
+        {"fail", order_fail},
+        {"terminate", order_terminate},
+        {"shutdown", order_shutdown},
+        {"watch", order_watch},
+        {"configure", order_configure},
+        {"try_watchdog", NULL}, /* These two send their own replies. */
+        {"control", NULL},
     };
     struct host *h = data;
     size_t i = 0;
@@ -332,6 +321,8 @@ static void host_on_request(struct rpc_conn *c, struct rpc_request *r, const cha
         rpc_reply_error(r, ERROR_CALL_NOT_IMPLEMENTED, NULL);
     } else if (c != h->daemon) {
         rpc_reply_error(r, ERROR_INVALID_STATE, "attach first");
+    } else if (strcmp(method, "control") == 0) {
+        host_control(h, r, params);
     } else if (orders[i].obey == NULL) {
         host_try_watchdog(h, r);
     } else {

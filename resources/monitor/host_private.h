@@ -1,5 +1,5 @@
-/* Private to host.c (the table, orders, reports, the loop) and lease_expiry.c (decides what may
- * run, and ends it). */
+/* Private to host.c (the table, orders, reports, the loop), host_control.c and lease_expiry.c
+ * (decides what may run, and ends it). */
 #ifndef HOLDFAST_RESOURCES_HOST_PRIVATE_H
 #define HOLDFAST_RESOURCES_HOST_PRIVATE_H
 
@@ -41,6 +41,8 @@ struct host {
 bool host_may_start(const struct life *life, struct unit_refusal *ret, void *data);
 /* Try the watchdog, on the daemon's order. Answers `r`. */
 void host_try_watchdog(struct host *h, struct rpc_request *r);
+/* Pass the daemon's control on to its resource. Answers `r`, now or later. */
+void host_control(struct host *h, struct rpc_request *r, const struct value *params);
 /* Callbacks of the lease. */
 void host_on_lease_expired(void *data);
 void host_on_late(void *data);

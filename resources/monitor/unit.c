@@ -59,6 +59,7 @@ static void unit_enter(struct unit *u, enum monitor_resource_state next, uint32_
     log_write(level, "resource", "%s: %s -> %s, operation %" PRIu64 "%s%s, code %" PRIu32, u->name,
               monitor_state_name(u->state), monitor_state_name(next), u->operation,
               text[0] == '\0' ? "" : ": ", text, code);
+    unit_end_controls(u); /* Only an online resource has any. */
     u->state = next;
     u->code = code;
     set_text(&u->text, text);
@@ -278,6 +279,7 @@ static const struct handler_events unit_events = {
     .locked = unit_on_locked,
     .embedded = unit_on_embedded,
     .alive = unit_on_alive,
+    .controlled = unit_on_controlled,
     .pid = unit_on_pid,
     .note = unit_on_note,
 };
@@ -414,15 +416,6 @@ void unit_terminate(struct unit *u)
     if (u->state != MONITOR_NEW)
         unit_enter(u, MONITOR_OFFLINE, 0, "terminated");
     u->env->forgotten(u, u->env->data);
-}
-
-uint32_t unit_control(struct unit *u, uint32_t code, const uint8_t *input, size_t len)
-{
-    if (!unit_is_live(u) || u->state == MONITOR_TERMINATING)
-        return ERROR_RESOURCE_NOT_ONLINE;
-    if (u->life->ops->control == NULL)
-        return ERROR_INVALID_FUNCTION;
-    return u->life->ops->control(u->handler, code, input, len);
 }
 
 /* ---------------------------------------------------------- reading, making */

@@ -74,7 +74,9 @@ void unit_watch(struct unit *u, uint64_t operation, bool watched);
 /* Terminate the resource. A report of OFFLINE and forgotten() follow, perhaps from inside this
  * call. */
 void unit_terminate(struct unit *u);
-uint32_t unit_control(struct unit *u, uint32_t code, const uint8_t *input, size_t len);
+/* Pass a control on to the handler, when its turn comes. `control` is copied. `done` is called
+ * once, perhaps from inside this call, and must not call the unit. */
+void unit_control(struct unit *u, const struct control *control, control_done done, void *data);
 
 bool unit_is_live(const struct unit *u); /* Whether its processes may be running. */
 uint64_t unit_id(const struct unit *u);

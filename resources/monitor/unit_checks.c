@@ -10,9 +10,12 @@ static bool has_is_alive(const struct unit *u)
     return ops->is_alive != NULL && (ops->has_is_alive == NULL || ops->has_is_alive(u->handler));
 }
 
-static void begin_check(struct unit *u, enum unit_check check)
+void unit_begin_check(struct unit *u, enum unit_check check)
 {
     u->check = check;
+    u->check_waits = unit_runs_control(u);
+    if (u->check_waits)
+        return;
     unit_arm_limit(u);
     if (check == CHECK_LOOKS_ALIVE)
         u->life->ops->looks_alive(u->handler);
@@ -25,7 +28,7 @@ static void unit_on_looks_alive(uv_timer_t *timer)
     struct unit *u = timer->data;
 
     if (u->check == CHECK_NONE)
-        begin_check(u, CHECK_LOOKS_ALIVE);
+        unit_begin_check(u, CHECK_LOOKS_ALIVE);
 }
 
 static void unit_on_is_alive(uv_timer_t *timer)
@@ -33,7 +36,7 @@ static void unit_on_is_alive(uv_timer_t *timer)
     struct unit *u = timer->data;
 
     if (u->check == CHECK_NONE)
-        begin_check(u, CHECK_IS_ALIVE);
+        unit_begin_check(u, CHECK_IS_ALIVE);
     else /* The cheap check is under way; this one is next. */
         uv_timer_start(&u->is_alive, unit_on_is_alive, 1, 0);
 }
@@ -66,7 +69,7 @@ void unit_pause_checks(struct unit *u)
 void unit_resume_checks(struct unit *u)
 {
     u->unwatched = u->life->context.unwatched = false;
-    if (u->check != CHECK_NONE)
+    if (u->check != CHECK_NONE && !u->check_waits)
         unit_arm_limit(u);
     unit_plan_checks(u);
 }
@@ -82,10 +85,11 @@ void unit_on_alive(bool alive, const char *text, void *data)
     uv_timer_stop(&u->limit);
     if (alive || u->unwatched) {
         unit_plan_checks(u);
+        unit_next_control(u);
     } else if (answered == CHECK_LOOKS_ALIVE && has_is_alive(u)) {
         /* The cheap check may be wrong: the thorough one decides, at once. */
         uv_timer_stop(&u->is_alive);
-        begin_check(u, CHECK_IS_ALIVE);
+        unit_begin_check(u, CHECK_IS_ALIVE);
     } else {
         unit_end(u, MONITOR_FAILED, ERROR_RESOURCE_FAILED,
                  text[0] == '\0' ? "no longer alive" : text);

@@ -44,6 +44,8 @@ struct unit {
     uv_timer_t looks_alive;
     uv_timer_t is_alive;
     enum unit_check check; /* The check that has not been answered. */
+    bool check_waits;      /* The handler gets `check` when the control that runs has ended. */
+    struct unit_control *controls; /* In the order of their arrival. */
     unsigned open_handles;
 };
 
@@ -71,10 +73,20 @@ void unit_arm_limit(struct unit *u);
 
 /* Start the alive checks of an online resource. */
 void unit_plan_checks(struct unit *u);
+/* Have the handler check the resource, at once or after the control that runs. */
+void unit_begin_check(struct unit *u, enum unit_check check);
 /* Plan no more checks, and ignore the result of the one under way. */
 void unit_pause_checks(struct unit *u);
 void unit_resume_checks(struct unit *u);
 /* Called with the handler's answer to a check. */
 void unit_on_alive(bool alive, const char *text, void *data);
+
+bool unit_runs_control(const struct unit *u);
+/* Give the handler the next control, unless it is busy with a control or a check. */
+void unit_next_control(struct unit *u);
+/* Kill the control that runs, and refuse those that wait. */
+void unit_end_controls(struct unit *u);
+/* Called with the handler's answer to a control. */
+void unit_on_controlled(const struct control_answer *answer, void *data);
 
 #endif

@@ -14,6 +14,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/clock.h"
+#include "resources/control.h"
 #include "resources/run/cgroup.h"
 #include "resources/run/credentials.h"
 #include "resources/run/environment_file.h"
@@ -29,7 +31,7 @@ static _Noreturn void child_report(const struct exec_order *o, const struct guar
 
     if (o->report >= 0 && write(o->report, m, sizeof *m) > 0)
         _exit(127);
-    /* READY, STOP and CHECK have no pipe to report to: write to their output. */
+    /* Only MAIN has a pipe to report to: the other commands write to the log. */
     guardian_describe_stage(o->plan, m, text, sizeof text);
     dprintf(2, "holdfast: %s\n", text);
     _exit(127);
@@ -83,8 +85,27 @@ static void child_tell_main(pid_t main)
         putenv(entry);
 }
 
+static void child_take_control(const struct guardian_control *c)
+{
+    static char code[40], function[40], time[48];
+    uint64_t now_ms = clock_boot_ms();
+
+    dup2(c->input, 0);
+    dup2(c->output, 1);
+    snprintf(code, sizeof code, "HOLDFAST_CONTROL_CODE=0x%08" PRIX32, c->code);
+    snprintf(function, sizeof function, "HOLDFAST_CONTROL_FUNCTION=%" PRIu32,
+             control_function(c->code));
+    snprintf(time, sizeof time, "HOLDFAST_TIMEOUT_MS=%" PRIu64,
+             c->until_ms > now_ms ? c->until_ms - now_ms : 1);
+    putenv(code);
+    putenv(function);
+    putenv(time);
+}
+
 static void child_run_driver(const struct exec_order *o)
 {
+    static const char *const verbs[GUARDIAN_COMMAND_COUNT] = {
+        [GUARDIAN_MAIN] = "serve", [GUARDIAN_STOP] = "clean-up", [GUARDIAN_CONTROL] = "control"};
     const char *program = o->plan->commands[o->command];
     struct exec_order moved = *o;
     /* Any of the three may have the number that another one is to get: move them away first. */
@@ -94,8 +115,7 @@ static void child_run_driver(const struct exec_order *o)
     moved.report = fcntl(o->report, F_DUPFD_CLOEXEC, GUARDIAN_DRIVER_HOLDS + 1);
     dup2(link, GUARDIAN_DRIVER_LINK);
     dup2(holds, GUARDIAN_DRIVER_HOLDS);
-    execl(program, program, o->command == GUARDIAN_MAIN ? "serve" : "clean-up", o->plan->name,
-          (char *)NULL);
+    execl(program, program, verbs[o->command], o->plan->name, (char *)NULL);
     child_fail(&moved, STAGE_SHELL, 0);
 }
 
@@ -218,6 +238,8 @@ _Noreturn void exec_command(const struct exec_order *o)
     child_set_environment(plan->environment);
     child_tell_main(o->main);
     child_load_files(o);
+    if (o->control != NULL)
+        child_take_control(o->control);
     child_provide_secrets(o);
     child_tell_notify(o);
     child_limit(o);

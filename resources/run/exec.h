@@ -8,6 +8,7 @@
 struct exec_order {
     const struct guardian_plan *plan;
     enum guardian_command command;
+    const struct guardian_control *control; /* For CONTROL; otherwise NULL. */
     int log;            /* Becomes standard output and standard error. */
     int report;         /* Pipe that gets the message of a failure; -1: write it to the log. */
     int link;           /* Gets the remark of a probe that fails. */

@@ -53,9 +53,10 @@ struct guardian;
 
 enum guardian_command {
     GUARDIAN_MAIN,  /* The service itself. */
-    GUARDIAN_READY, /* READY, STOP and CHECK run beside the service, one of each at a time. */
+    GUARDIAN_READY, /* All but MAIN run beside the service, one of each at a time. */
     GUARDIAN_STOP,
     GUARDIAN_CHECK,
+    GUARDIAN_CONTROL, /* Only by guardian_control(). */
     GUARDIAN_COMMAND_COUNT
 };
 
@@ -91,7 +92,7 @@ struct guardian_plan {
     uint32_t budget_ms;   /* Time to end the service after the end of the lease; 0: at once. */
     uint32_t undo_ms;     /* The longest time that STOP may run after everything was killed. */
     bool only_undo;       /* Run only STOP: the service ended when its first guardian was killed. */
-    /* Not NULL: MAIN and STOP are the path of a driver, not commands of the shell. */
+    /* Not NULL: the commands are the path of a driver, not commands of the shell. */
     const struct guardian_driver *driver;
 
     const char *group; /* NULL: the user's. */
@@ -117,6 +118,16 @@ struct guardian_plan {
     uint32_t watchdog_ms; /* With `notify`: the longest time between two WATCHDOG=1; 0: any. */
 };
 
+/* One run of CONTROL. It finds the code, its function number and its time in HOLDFAST_CONTROL_CODE,
+ * HOLDFAST_CONTROL_FUNCTION and HOLDFAST_TIMEOUT_MS. */
+struct guardian_control {
+    uint32_t code;
+    uint64_t until_ms; /* It is not started after this time of clock_boot_ms(). */
+    int input, output; /* Its standard input and output; the guardian gets copies. */
+};
+
+enum { GUARDIAN_NOT_RUN = -1 }; /* In place of a status of waitpid(). */
+
 /* A summary of messages by sd_notify(3). The guardian gathers messages that come in quick
  * succession. */
 struct guardian_notice {
@@ -136,6 +147,8 @@ struct guardian_events {
     void (*exited)(int status, void *data);
     /* A command that ran beside the service has ended. */
     void (*ran)(enum guardian_command command, int status, void *data);
+    /* CONTROL has ended, or was not started: GUARDIAN_NOT_RUN. */
+    void (*controlled)(int status, void *data);
     /* Why a probe has failed, or which limit the service has hit; ran() or exited() follows. */
     void (*remark)(const char *text, void *data);
     void (*notified)(const struct guardian_notice *notice, void *data);
@@ -170,6 +183,12 @@ struct guardian *guardian_start(struct guardians *gs, const struct guardian_plan
 /* Run one of the plan's commands beside the service; ran() follows. A command that is already
  * running is not started again. GUARDIAN_MAIN starts a driver again, after exited(). */
 void guardian_run(struct guardian *g, enum guardian_command command);
+/* Run CONTROL beside a service that has started; controlled() follows. The run before must have
+ * ended or been killed. Returns false, and runs nothing, if the guardian is behind with its orders.
+ * The guardian does not start the command after the end of the lease. */
+bool guardian_control(struct guardian *g, const struct guardian_control *control);
+/* Kill the process group of CONTROL; controlled() does not follow. */
+void guardian_kill_control(struct guardian *g);
 /* Kill the driver and nothing else; exited() follows. */
 void guardian_kill_driver(struct guardian *g);
 /* Replace the plan's undo_ms. If STOP is already running after a kill, it keeps its old time

@@ -42,7 +42,7 @@ static int signals_open(void)
     return signalfd(-1, &set, SFD_CLOEXEC | SFD_NONBLOCK);
 }
 
-static void obey(struct warden *w, const struct guardian_request *r)
+static void obey(struct warden *w, const struct guardian_request *r, const int fds[2])
 {
     switch (r->order) {
     case GUARDIAN_RUN:
@@ -50,6 +50,12 @@ static void obey(struct warden *w, const struct guardian_request *r)
             warden_run_beside(w, (enum guardian_command)r->command);
         else if (w->plan->driver != NULL && w->main == 0)
             warden_start_main(w);
+        return;
+    case GUARDIAN_RUN_CONTROL:
+        warden_run_control(w, r, fds);
+        return;
+    case GUARDIAN_KILL_CONTROL:
+        warden_kill_control(w);
         return;
     case GUARDIAN_KILL_DRIVER:
         if (w->main != 0)
@@ -92,11 +98,14 @@ static void obey(struct warden *w, const struct guardian_request *r)
 static bool listen_to_monitor(struct warden *w, bool may_run)
 {
     struct guardian_request r;
-    ssize_t n = recv(w->link, &r, sizeof r, MSG_DONTWAIT);
+    int fds[2];
+    ssize_t n = warden_receive(w, &r, fds);
 
     if (n == sizeof r) {
-        if (may_run || r.order != GUARDIAN_RUN)
-            obey(w, &r);
+        if (may_run || (r.order != GUARDIAN_RUN && r.order != GUARDIAN_RUN_CONTROL))
+            obey(w, &r, fds);
+        for (unsigned i = 0; i < 2 && fds[i] >= 0; i++)
+            close(fds[i]);
         return true;
     }
     if (n < 0 && (errno == EAGAIN || errno == EINTR))

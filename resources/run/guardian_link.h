@@ -20,12 +20,17 @@ enum guardian_order {
     GUARDIAN_LOOK_AT_LOG, /* The log that the guardian watches was written to. */
     GUARDIAN_REST,        /* Rely on the alarm (lease_end.h). A guardian begins as a lookout. */
     GUARDIAN_LOOK_OUT,    /* Be a lookout again. */
+    GUARDIAN_RUN_CONTROL, /* Comes with two descriptors: input and output. */
+    GUARDIAN_KILL_CONTROL,
 };
 
 struct guardian_request {
     int32_t order;
     int32_t command;  /* For GUARDIAN_RUN. */
     uint32_t undo_ms; /* For GUARDIAN_SET_UNDO. */
+    uint32_t code;    /* The rest is for GUARDIAN_RUN_CONTROL. */
+    uint64_t until_ms;
+    uint64_t number; /* Tells this run from earlier ones. */
 };
 
 enum guardian_news {
@@ -39,8 +44,9 @@ enum guardian_news {
     GUARDIAN_REMARK,   /* text */
     GUARDIAN_NOTIFIED, /* value: ready, detail: extend_ms, text: status */
     GUARDIAN_STALLED,
-    GUARDIAN_EXCEEDED, /* text */
-    GUARDIAN_WATCHES,  /* value: the watch of inotify(7) on its log */
+    GUARDIAN_EXCEEDED,   /* text */
+    GUARDIAN_WATCHES,    /* value: the watch of inotify(7) on its log */
+    GUARDIAN_CONTROLLED, /* value: status, detail: the low half of the request's number */
 };
 
 /* The step at which the start of the service failed. */

@@ -55,6 +55,10 @@ static void hear(struct guardian *g, const struct guardian_message *m)
         if (g->events->ran != NULL)
             g->events->ran((enum guardian_command)m->detail, m->value, g->data);
         return;
+    case GUARDIAN_CONTROLLED:
+        if ((uint32_t)m->detail == g->control_number && g->events->controlled != NULL)
+            g->events->controlled(m->value, g->data);
+        return;
     case GUARDIAN_EXPIRED:
         log_error("guardian",
                   "guardian %d ended its service: the lease was over, and the monitor "

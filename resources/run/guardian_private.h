@@ -21,6 +21,7 @@ struct guardian {
     int fd;
     uv_poll_t poll;
     enum guardian_duty duty;
+    uint32_t control_number; /* Of the run of CONTROL whose end counts. */
     int log_watch;  /* 0: none. */
     bool said_gone; /* The guardian has reported that nothing of its service is left. */
     bool lost;      /* The guardian was killed; the monitor has to end its orphans. */

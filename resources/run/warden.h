@@ -40,7 +40,8 @@ struct warden {
     int exec;   /* Pipe that tells whether the main process became the shell; -1: that is known. */
     pid_t main; /* 0 once it has ended. */
     pid_t main_group;
-    pid_t beside[GUARDIAN_COMMAND_COUNT]; /* READY, STOP and CHECK; 0: not running. */
+    pid_t beside[GUARDIAN_COMMAND_COUNT]; /* All but MAIN; 0: not running. */
+    uint64_t control_number;              /* Of the last request to run CONTROL. */
     const char *cgroup; /* Of version 2, with all processes of the service; NULL: none. */
     struct cgroup_limits limits;
     struct warden_notify notify;
@@ -74,6 +75,16 @@ void warden_remove_cgroups(struct warden *w);
 /* Read from the pipe whether the main process has become the shell, or why it could not. */
 void warden_main_told(struct warden *w);
 void warden_run_beside(struct warden *w, enum guardian_command command);
+/* Returns the process id, or -1 with errno. */
+pid_t warden_spawn_control(const struct warden *w, const struct guardian_control *control);
+
+/* warden_control.c */
+
+/* Read an order as recv() does, with the descriptors that come with it; -1: none. The caller closes
+ * them. */
+ssize_t warden_receive(const struct warden *w, struct guardian_request *ret, int ret_fds[2]);
+void warden_run_control(struct warden *w, const struct guardian_request *r, const int fds[2]);
+void warden_kill_control(struct warden *w);
 
 /* warden_end.c */
 
@@ -82,6 +93,8 @@ void warden_run_beside(struct warden *w, enum guardian_command command);
 bool warden_reap(struct warden *w);
 /* Send the stop signal, as soon as the main process can take it. */
 void warden_terminate(struct warden *w);
+/* Kill the process group of a command, if it runs. */
+void warden_kill_beside(const struct warden *w, enum guardian_command command);
 bool warden_wait_for_child(int timeout_ms);
 /* Kill the process groups that this guardian has started, and the cgroup, each with one call.
  * Nearly always, these are all processes of the service. */

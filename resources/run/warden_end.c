@@ -15,7 +15,7 @@
  * for processes anyway: while a service keeps forking, its processes keep dying, too. */
 enum { KILL_ROUNDS_BLIND = 8 };
 
-static void kill_beside(const struct warden *w, enum guardian_command command)
+void warden_kill_beside(const struct warden *w, enum guardian_command command)
 {
     if (w->beside[command] != 0) {
         kill(-w->beside[command], SIGKILL);
@@ -30,8 +30,8 @@ static void terminate_rest(const struct warden *w)
 {
     struct tree tree = {0};
 
-    kill_beside(w, GUARDIAN_READY);
-    kill_beside(w, GUARDIAN_CHECK);
+    warden_kill_beside(w, GUARDIAN_READY);
+    warden_kill_beside(w, GUARDIAN_CHECK);
     tree_find(&tree, getpid(), NULL, 0);
     for (size_t i = 0; i < tree.count; i++) {
         const struct tree_process *p = &tree.processes[i];
@@ -85,7 +85,10 @@ static void ended(struct warden *w, pid_t pid, int status)
         if (w->beside[i] != pid)
             continue;
         w->beside[i] = 0;
-        warden_tell(w, GUARDIAN_RAN, status, (int)i);
+        if (i == GUARDIAN_CONTROL)
+            warden_tell(w, GUARDIAN_CONTROLLED, status, (int)w->control_number);
+        else
+            warden_tell(w, GUARDIAN_RAN, status, (int)i);
         if (i == GUARDIAN_STOP && w->remains && status == 0)
             warden_terminate(w);
         else if (i == GUARDIAN_STOP && w->remains)
@@ -142,7 +145,7 @@ void warden_kill_known(const struct warden *w)
         realtime_hasten(w->main);
     }
     for (unsigned i = 0; i < GUARDIAN_COMMAND_COUNT; i++)
-        kill_beside(w, (enum guardian_command)i);
+        warden_kill_beside(w, (enum guardian_command)i);
     if (w->cgroup != NULL)
         cgroup_kill(w->cgroup);
     cgroup_limits_lift_cpu(&w->limits);

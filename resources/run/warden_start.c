@@ -40,10 +40,12 @@ int warden_open_log(const struct guardian_plan *plan)
 /* Fork a process for `command`. Do not use fork(): it runs the handler that libuv registered with
  * pthread_atfork(), and that handler closes descriptors whose numbers are in use for other things
  * here. */
-static pid_t spawn(const struct warden *w, enum guardian_command command, int report)
+static pid_t spawn(const struct warden *w, enum guardian_command command, int report,
+                   const struct guardian_control *control)
 {
     const struct exec_order order = {.plan = w->plan,
                                      .command = command,
+                                     .control = control,
                                      .log = w->log,
                                      .report = report,
                                      .link = w->link,
@@ -112,7 +114,7 @@ void warden_start_main(struct warden *w)
         w->killing = true;
         return;
     }
-    w->main = spawn(w, GUARDIAN_MAIN, report[1]);
+    w->main = spawn(w, GUARDIAN_MAIN, report[1], NULL);
     close(report[1]);
     w->exec = report[0];
     if (w->main > 0) {
@@ -158,9 +160,14 @@ void warden_run_beside(struct warden *w, enum guardian_command command)
     if (w->beside[command] != 0 || w->plan->commands[command] == NULL)
         return;
     w->stop_ran |= command == GUARDIAN_STOP;
-    pid = spawn(w, command, -1);
+    pid = spawn(w, command, -1, NULL);
     if (pid > 0)
         w->beside[command] = pid;
     else
         warden_tell(w, GUARDIAN_RAN, 127 << 8, (int)command);
+}
+
+pid_t warden_spawn_control(const struct warden *w, const struct guardian_control *control)
+{
+    return spawn(w, GUARDIAN_CONTROL, -1, control);
 }

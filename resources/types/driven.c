@@ -172,6 +172,7 @@ static const struct guardian_events driven_guardian_events = {
     .started = driven_on_started,
     .not_started = on_not_started,
     .exited = driven_on_exited,
+    .controlled = driven_on_controlled,
     .exceeded = on_exceeded,
     .expired = on_expired,
     .lost = on_lost,
@@ -205,7 +206,7 @@ static bool prepare(struct handler *h, const uint8_t *instructions, size_t len)
     h->driver.holds_fd = holds_create(h->driver.holds_path);
     if (h->driver.holds_fd < 0)
         return false;
-    h->order = driver_order_append(h->driver.holds_fd, h->context, instructions, len);
+    h->order = driver_order_append(h->driver.holds_fd, h->context, instructions, len, NULL);
     if (h->order == 0 || socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, link) != 0)
         return false;
     h->link = link[0];
@@ -240,7 +241,9 @@ static void driven_online(struct handler *h, const uint8_t *instructions, size_t
     }
     h->plan = (struct guardian_plan){
         .name = c->resource,
-        .commands = {[GUARDIAN_MAIN] = program, [GUARDIAN_STOP] = program},
+        .commands = {[GUARDIAN_MAIN] = program,
+                     [GUARDIAN_STOP] = program,
+                     [GUARDIAN_CONTROL] = driven_takes_controls(c) ? program : NULL},
         .directory = "/",
         .environment = environment_make(c, (const char *const[]){NULL}, &h->arena),
         .id = c->id,
@@ -267,7 +270,10 @@ static void driven_offline(struct handler *h, const uint8_t *instructions, size_
         driven_end(h, false, "");
         return;
     }
-    order = driver_order_append(h->driver.holds_fd, h->context, instructions, len);
+    order =
+        driver_order_append(h->driver.holds_fd, h->context, instructions, len,
+                            h->next_instruction.type == VALUE_UINT ? &h->next_instruction : NULL);
+    h->next_instruction.type = VALUE_NIL;
     if (order == 0) /* With no room in /run, stop as the first order says. */
         log_warn("driver", "%s: its instructions are lost: %s", h->context->resource,
                  strerror(errno));
@@ -358,5 +364,7 @@ const struct handler_ops driven_handler = {
     .hurry = driven_hurry,
     .looks_alive = driven_looks_alive,
     .is_alive = driven_is_alive,
+    .control = driven_control,
+    .cancel_control = driven_cancel_control,
     .close = driven_close,
 };

@@ -1,7 +1,8 @@
-/* One life of a resource that has a driver. Private to driven.c and driven_calls.c. */
+/* One life of a resource that has a driver. Private to the files driven*.c. */
 #ifndef HOLDFAST_RESOURCES_DRIVEN_PRIVATE_H
 #define HOLDFAST_RESOURCES_DRIVEN_PRIVATE_H
 
+#include "resources/types/control_command.h"
 #include "resources/types/driven.h"
 #include "resources/types/driver_link.h"
 #include "resources/types/handler.h"
@@ -36,6 +37,8 @@ struct handler {
     struct driver_call call; /* The call that the driver works on; verb 0: none. */
     enum driver_verb check;  /* The check that the monitor waits for; 0: none. */
     uint64_t order;          /* Offset of the newest order. */
+    struct control_command control;
+    struct value next_instruction; /* For the next offline, from a control; nil: none. */
     uint64_t again_ms;
     enum handler_status failure; /* A failure that is reported from the loop, with `code`. */
     uint32_t code;
@@ -62,5 +65,13 @@ void driven_replace(struct handler *h);
 void driven_on_readable(uv_poll_t *poll, int error, int events);
 void driven_on_started(pid_t pid, void *data);
 void driven_on_exited(int wait_status, void *data);
+
+/* driven_controls.c */
+
+/* Return whether the resource has the property that lets its driver carry out controls. */
+bool driven_takes_controls(const struct handler_context *c);
+bool driven_control(struct handler *h, const struct control *control, struct control_answer *ret);
+void driven_cancel_control(struct handler *h);
+void driven_on_controlled(int wait_status, void *data);
 
 #endif

@@ -1,8 +1,8 @@
 /* The messages between a monitor and a driver, over a socket of packets. Private to driven.c and
  * resources/driver/.
  *
- * A driver is started as `PROGRAM serve` or `PROGRAM clean-up`, with the descriptors of
- * resources/run/guardian.h. Its orders are in the file of holds, as MessagePack:
+ * A driver is started as `PROGRAM serve`, `PROGRAM clean-up` or `PROGRAM control`, with the
+ * descriptors of resources/run/guardian.h. Its orders are in the file of holds, as MessagePack:
  *
  *   {type, node, group, resource, dir, cgroup, id, token, budget_ms, properties,
  *    instruction: a number or a text, if one was given, destination, destination_host}

@@ -23,7 +23,7 @@ static bool find_instruction(const struct handler_context *c, const uint8_t *lis
 }
 
 uint64_t driver_order_append(int fd, const struct handler_context *c, const uint8_t *instructions,
-                             size_t len)
+                             size_t len, const struct value *preset)
 {
     struct bytes order = BYTES_INIT;
     struct arena a = {0};
@@ -34,7 +34,7 @@ uint64_t driver_order_append(int fd, const struct handler_context *c, const uint
     uint64_t offset;
 
     msgpack_sink_init(&m, &order);
-    sink_map(s, instructed ? 13 : 12);
+    sink_map(s, instructed || preset != NULL ? 13 : 12);
     sink_kv_str(s, "type", c->type_name);
     sink_kv_str(s, "node", c->node);
     sink_kv_str(s, "group", c->group);
@@ -48,9 +48,9 @@ uint64_t driver_order_append(int fd, const struct handler_context *c, const uint
     sink_kv_str(s, "destination_host", c->destination_host);
     sink_str(s, "properties");
     sink_value(s, c->newest != NULL ? c->newest : &(struct value){.type = VALUE_MAP});
-    if (instructed) {
+    if (instructed || preset != NULL) {
         sink_str(s, "instruction");
-        sink_value(s, &instruction);
+        sink_value(s, instructed ? &instruction : preset);
     }
     offset = holds_append_order(fd, &order);
     bytes_release(&order);

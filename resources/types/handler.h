@@ -16,6 +16,7 @@
 
 #include "base/proplist.h"
 #include "base/value.h"
+#include "resources/control.h"
 #include "resources/run/guardian.h"
 #include "resources/types/types.h"
 
@@ -51,6 +52,8 @@ struct handler_events {
     void (*embedded)(bool failed, const char *text, void *data);
     /* Answers looks_alive() and is_alive(); `text` says what is wrong. */
     void (*alive)(bool alive, const char *text, void *data);
+    /* Answers a control() that has returned false. */
+    void (*controlled)(const struct control_answer *answer, void *data);
     /* The process id to show to people; 0 for none. */
     void (*pid)(long pid, void *data);
     /* Say why the end of the resource takes long: "waits for the mount /srv". Operators see the
@@ -119,9 +122,14 @@ struct handler_ops {
     void (*is_alive)(struct handler *h);
     /* True if is_alive() is of use to this resource, as it is configured. NULL: always. */
     bool (*has_is_alive)(struct handler *h);
-    /* Carry out a control code of the type's own. Returns 0 or an error code;
-     * ERROR_INVALID_FUNCTION if `code` is not known. NULL: the type has none. */
-    uint32_t (*control)(struct handler *h, uint32_t code, const uint8_t *input, size_t len);
+    /* Carry out a control (resources/control.h). Comes only while the resource is online, and
+     * neither a check nor another control is under way. Returns true with the answer in *ret, which
+     * is zeroed before and may borrow from `control` and the handler; or false, and controlled()
+     * follows. The answer to an unknown code is ERROR_INVALID_FUNCTION. NULL: the type has none. */
+    bool (*control)(struct handler *h, const struct control *control, struct control_answer *ret);
+    /* End the control that is under way, at once; controlled() does not follow. May come from
+     * inside any callback. NULL if control() always returns true. */
+    void (*cancel_control)(struct handler *h);
     /* Free the handler: before online(), or after OFFLINE. No event follows. */
     void (*close)(struct handler *h);
 };

@@ -62,6 +62,12 @@ struct type {
      * holds at once, and its TerminateBudget is the time that this takes. For types with a driver.
      */
     bool ends_at_once;
+    /* Name of the property that lets the driver's control() be called, if it is neither empty nor
+     * 0. NULL: the driver has no control(). */
+    const char *control_property;
+    /* The control code whose DWORD, at most `next_instruction_max`, is the instruction of the next
+     * offline; 0: none. For types with a driver. */
+    uint32_t next_instruction_code, next_instruction_max;
 };
 
 unsigned type_count(void);

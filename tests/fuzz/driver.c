@@ -30,6 +30,13 @@ IGNORE(guardian_go_on)
 IGNORE(guardian_kill)
 IGNORE(guardian_kill_at_once)
 IGNORE(guardian_kill_driver)
+IGNORE(guardian_kill_control)
+
+bool guardian_control(struct guardian *g, const struct guardian_control *control)
+{
+    (void)g, (void)control;
+    abort(); /* Controls do not take the driver's link. */
+}
 
 void guardian_stop(struct guardian *g, bool terminate)
 {

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/clock.h"
 #include "base/error.h"
 #include "base/memory.h"
 #include "base/proplist.h"
@@ -34,9 +35,9 @@ static bool was(const struct world *w, uint64_t operation, enum monitor_resource
 /* Controls are answered in order after everything ordered before. */
 static uint32_t control_code;
 
-static void on_control(uint32_t code, void *data)
+static void on_control(const struct control_answer *answer, void *data)
 {
-    control_code = code;
+    control_code = answer->code;
     *(bool *)data = true;
 }
 
@@ -49,7 +50,9 @@ static uint32_t control(struct world *w, uint32_t code)
 {
     bool done = false;
 
-    cr_assert_eq(monitor_control(w->link.monitor, RES, code, NULL, 0, on_control, &done), 0);
+    monitor_control(w->link.monitor, RES,
+                    &(struct control){.code = code, .until_ms = clock_boot_ms() + 600000},
+                    on_control, &done);
     world_wait(w, is_true, &done, "control");
     return control_code;
 }

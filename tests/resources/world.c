@@ -18,6 +18,7 @@
 
 #include "base/clock.h"
 #include "base/digest.h"
+#include "base/error.h"
 #include "base/memory.h"
 #include "base/proplist.h"
 #include "net/msgpack.h"
@@ -312,9 +313,9 @@ bool world_knows(const struct world *w, uint64_t id)
 }
 
 /* Requests are obeyed in order, so an answered one says that all before are. */
-static void on_settled(uint32_t code, void *data)
+static void on_settled(const struct control_answer *answer, void *data)
 {
-    (void)code;
+    cr_assert_eq(answer->code, ERROR_RESOURCE_NOT_ONLINE, "%s", answer->text);
     *(bool *)data = true;
 }
 
@@ -327,7 +328,8 @@ void world_settle(struct world *w)
 {
     bool settled = false;
 
-    cr_assert_eq(monitor_control(w->link.monitor, 0, 0, NULL, 0, on_settled, &settled), 0);
+    monitor_control(w->link.monitor, 0, &(struct control){.until_ms = clock_boot_ms() + 600000},
+                    on_settled, &settled);
     world_wait(w, is_true, &settled, "an answer");
 }
 

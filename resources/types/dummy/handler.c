@@ -40,6 +40,8 @@ struct handler {
     uv_timer_t guest;      /* Lets the guest fail and recover. */
     uint32_t offline_code; /* Not 0: the instructions could not be read. */
     char *instruction;     /* Instruction of the offline call, as "Dummy=2"; NULL: none. Owned. */
+    uint32_t served;       /* Controls of enum dummy_function. */
+    uint8_t count[4];      /* The output of the last DUMMY_FUNCTION_COUNT. */
     unsigned open_handles;
 };
 
@@ -309,12 +311,8 @@ static void dummy_check(struct handler *h)
 
 /* ------------------------------------------------------------------ control */
 
-static uint32_t dummy_control(struct handler *h, uint32_t code, const uint8_t *input, size_t len)
+static uint32_t obey_test(struct handler *h, uint32_t code)
 {
-    (void)input;
-    (void)len;
-    if (h->state != DUMMY_ONLINE)
-        return ERROR_RESOURCE_NOT_ONLINE;
     switch (code) {
     case DUMMY_CONTROL_LOCK:
     case DUMMY_CONTROL_UNLOCK:
@@ -332,6 +330,43 @@ static uint32_t dummy_control(struct handler *h, uint32_t code, const uint8_t *i
     default:
         return ERROR_INVALID_FUNCTION;
     }
+}
+
+static void serve(struct handler *h, const struct control *control, struct control_answer *ret)
+{
+    switch (control_function(control->code)) {
+    case DUMMY_FUNCTION_ECHO:
+        ret->output = control->input;
+        ret->len = control->len;
+        break;
+    case DUMMY_FUNCTION_FAIL:
+        ret->text = "failed as the control's data says";
+        if (!control_read_dword(control, &ret->code))
+            *ret = (struct control_answer){.code = ERROR_INVALID_PARAMETER,
+                                           .text = "the data must be one DWORD"};
+        break;
+    case DUMMY_FUNCTION_COUNT:
+        for (unsigned i = 0; i < sizeof h->count; i++)
+            h->count[i] = (uint8_t)(h->served >> 8 * i);
+        ret->output = h->count;
+        ret->len = sizeof h->count;
+        break;
+    default:
+        ret->code = ERROR_INVALID_FUNCTION;
+        ret->text = "its type does not know this control code";
+        return;
+    }
+    h->served++;
+}
+
+static bool dummy_control(struct handler *h, const struct control *control,
+                          struct control_answer *ret)
+{
+    if ((control->code & CONTROL_USER) != 0)
+        serve(h, control, ret);
+    else
+        ret->code = obey_test(h, control->code);
+    return true;
 }
 
 /* -------------------------------------------------------------------- close */

@@ -11,7 +11,15 @@
 
 extern const struct handler_ops dummy_handler;
 
-/* Codes for control(). They work while the resource is online; the input is ignored. */
+/* Function numbers of the codes that programs may send (CONTROL_USER). */
+enum dummy_function {
+    DUMMY_FUNCTION_ECHO = 1,  /* Answer with the input. */
+    DUMMY_FUNCTION_FAIL = 2,  /* Answer with the error code in the input, a DWORD. */
+    DUMMY_FUNCTION_COUNT = 3, /* Answer with a DWORD: the earlier controls of these three functions
+                               * in this life. */
+};
+
+/* Whole codes for tests of the monitor, which programs cannot send. The input is ignored. */
 enum dummy_control {
     DUMMY_CONTROL_LOCK = 1,
     DUMMY_CONTROL_UNLOCK = 2,

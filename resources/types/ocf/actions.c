@@ -82,7 +82,7 @@ static void add_request(struct variables *v, const struct instance *in, const st
 {
     struct arena *a = &in->d->call;
 
-    add(v, arena_printf(a, META "name=%s", action_name(r->action)));
+    add(v, arena_printf(a, META "name=%s", r->name != NULL ? r->name : action_name(r->action)));
     add(v, arena_printf(a, META "timeout=%" PRIu32, r->told_ms != 0 ? r->told_ms : r->limit_ms));
     add(v, arena_printf(a, META "interval=%" PRIu32, r->recurring ? in->type.looks_alive_ms : 0));
     add(v, arena_printf(a, META "on_node=%s", in->d->node));
@@ -243,4 +243,15 @@ struct ending action_run(const struct instance *in, struct request request)
         .overtaken = r.overtaken,
         .text = reason[0] != '\0' ? arena_printf(a, "%s: %s", end, reason) : end,
     };
+}
+
+int action_become(const struct instance *in, const char *name, uint32_t time_ms)
+{
+    /* An agent's output is no answer, and may hold a secret: it goes to the log, as always. */
+    dup2(STDERR_FILENO, STDOUT_FILENO);
+    driver_log("a control runs the agent's %s", name);
+    return program_become(&(struct program){
+        .argv = (const char *const[]){in->agent.path, name, NULL},
+        .environment = environment(in, &(struct request){.name = name, .limit_ms = time_ms}),
+    });
 }

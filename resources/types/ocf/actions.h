@@ -35,6 +35,7 @@ struct instance {
 
 struct request {
     enum action action;
+    const char *name; /* Not NULL: the action has this name, and `action` does not count. */
     uint32_t limit_ms;
     uint32_t told_ms;   /* The time-out that the agent is told; 0: `limit_ms`. */
     bool within_budget; /* See program.h. */
@@ -52,6 +53,8 @@ struct ending {
 };
 
 struct ending action_run(const struct instance *in, struct request request);
+/* Replace this process by the agent's action `name`, as program_become() does. */
+int action_become(const struct instance *in, const char *name, uint32_t time_ms);
 /* Get a parameter as the agent gets it; "" if it is not set. Lives as long as the call. */
 const char *action_parameter(const struct instance *in, const char *name);
 

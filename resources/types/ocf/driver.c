@@ -13,9 +13,11 @@
 
 #include "base/clock.h"
 #include "base/error.h"
+#include "resources/control.h"
 #include "resources/driver/secrets.h"
 #include "resources/types/ocf/actions.h"
 #include "resources/types/ocf/commands.h"
+#include "resources/types/ocf/controls.h"
 #include "resources/types/ocf/last_resort.h"
 #include "resources/types/ocf/tools.h"
 
@@ -294,6 +296,7 @@ static enum driver_outcome ocf_find(struct driver *d)
 static enum driver_outcome check_properties(struct driver *d)
 {
     const struct metadata *m = &resource.metadata;
+    const char *fault = controls_fault(d);
     char text[256];
     /* Another node may have another version of the agent, with more parameters. */
     uint32_t code = type_check_properties(&resource.type, d->properties, text, sizeof text);
@@ -303,6 +306,8 @@ static enum driver_outcome check_properties(struct driver *d)
     code = type_check_required(&resource.type, d->properties, text, sizeof text);
     if (code != 0)
         return driver_say(DRIVER_NOWHERE, code, "%s", text);
+    if (fault != NULL)
+        return driver_say(DRIVER_NOWHERE, ERROR_CLUSTER_RESOURCE_CONFIGURATION_ERROR, "%s", fault);
     if (resource.role == ROLE_NONE)
         return DRIVER_DONE;
     if (!m->has[ACTION_PROMOTE] || !m->has[ACTION_DEMOTE])
@@ -431,6 +436,17 @@ static enum driver_outcome ocf_online(struct driver *d)
     return outcome;
 }
 
+static int ocf_control(struct driver *d, uint32_t function, uint32_t time_ms)
+{
+    const char *action = controls_action(d, function);
+
+    _Static_assert((int)OCF_ERR_UNIMPLEMENTED == (int)CONTROL_STATUS_UNKNOWN, "passed on as it is");
+    if (action == NULL)
+        return CONTROL_STATUS_UNKNOWN;
+    return load(d, false) == DRIVER_DONE ? action_become(&resource, action, time_ms)
+                                         : OCF_ERR_INSTALLED;
+}
+
 int main(int argc, char **argv)
 {
     static const struct driver_ops ops = {
@@ -439,6 +455,7 @@ int main(int argc, char **argv)
         .offline = ocf_offline,
         .check = ocf_check,
         .clean_up = ocf_clean_up,
+        .control = ocf_control,
         .command = commands_run,
     };
 

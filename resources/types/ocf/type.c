@@ -25,6 +25,7 @@ static const struct type_property properties[] = {
     SWITCH("WithoutNotify", 0, "allow a Role although the agent expects notifications"),
     TEXTS("Environment", "more environment for the agent, each NAME=VALUE", .assignments = true),
     CREDENTIALS,
+    TEXTS("ControlActions", "actions that control codes run, each FUNCTION:ACTION, as in 1:reload"),
 };
 
 static uint32_t ending_ms_for(const struct type *t, const struct value *set)
@@ -48,6 +49,7 @@ const struct type ocf_type = {
     .properties = properties,
     .property_count = COUNT(properties),
     .driver = "ocf",
+    .control_property = "ControlActions",
     .family = "ocf:",
     .members_folder = members_folder,
     .ending_ms = 20000,

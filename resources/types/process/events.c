@@ -177,6 +177,13 @@ static void on_ran(enum guardian_command command, int wait_status, void *data)
     }
 }
 
+static void on_controlled(int wait_status, void *data)
+{
+    struct handler *h = data;
+
+    control_command_on_end(&h->control, wait_status);
+}
+
 static void on_remark(const char *text, void *data)
 {
     struct handler *h = data;
@@ -304,6 +311,7 @@ const struct guardian_events process_guardian_events = {
     .not_started = on_not_started,
     .exited = on_exited,
     .ran = on_ran,
+    .controlled = on_controlled,
     .remark = on_remark,
     .notified = on_notified,
     .stalled = on_stalled,

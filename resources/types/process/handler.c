@@ -146,6 +146,23 @@ static void process_hurry(struct handler *h)
         uv_timer_start(&h->timer, process_on_late_gone, 0, 0);
 }
 
+/* ----------------------------------------------------------------- controls */
+
+static bool process_control(struct handler *h, const struct control *control,
+                            struct control_answer *ret)
+{
+    if (h->plan.commands[GUARDIAN_CONTROL] != NULL)
+        return control_command_start(&h->control, h->context, h->guardian, control, ret);
+    *ret =
+        control_refusal(ERROR_INVALID_FUNCTION, "the resource came online without ControlCommand");
+    return true;
+}
+
+static void process_cancel_control(struct handler *h)
+{
+    control_command_cancel(&h->control, h->guardian);
+}
+
 /* ------------------------------------------------------------ checks and end */
 
 /* The guardian reports the death of the main process: polling makes sense only with a
@@ -237,5 +254,7 @@ const struct handler_ops process_handler = {
     .hurry = process_hurry,
     .is_alive = process_is_alive,
     .has_is_alive = process_has_is_alive,
+    .control = process_control,
+    .cancel_control = process_cancel_control,
     .close = process_close,
 };

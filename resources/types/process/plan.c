@@ -114,6 +114,7 @@ const char *process_make_plan(struct handler *h)
                 [GUARDIAN_READY] = optional(h, "ReadyCommand"),
                 [GUARDIAN_STOP] = optional(h, "StopCommand"),
                 [GUARDIAN_CHECK] = optional(h, "CheckCommand"),
+                [GUARDIAN_CONTROL] = optional(h, "ControlCommand"),
             },
         .directory = text(h, "CurrentDirectory"),
         .user = optional(h, "User"),

@@ -2,6 +2,7 @@
 #ifndef HOLDFAST_RESOURCES_PROCESS_PRIVATE_H
 #define HOLDFAST_RESOURCES_PROCESS_PRIVATE_H
 
+#include "resources/types/control_command.h"
 #include "resources/types/handler.h"
 
 enum process_state {
@@ -21,6 +22,7 @@ struct handler {
     struct arena arena;
     struct guardian *guardian; /* NULL before the start and when gone. */
     struct guardian_plan plan;
+    struct control_command control;
     uint64_t started_ms;  /* When the command began, by clock_boot_ms(). */
     uv_timer_t timer;     /* Next run of ReadyCommand; end of StopTimeout; a delayed report. */
     bool ready_failed;    /* A run of ReadyCommand has failed. */

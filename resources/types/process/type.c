@@ -85,6 +85,7 @@ static const struct type_property properties[] = {
            .measure = {.words = tasks}),
     NUMBER("OutputMax", 8, 65536, "MiB a second that it may keep writing to its log; else it fails",
            .measure = {.words = unlimited}),
+    TEXT("ControlCommand", "", "run for each control code: reads its data, and prints the answer"),
 };
 
 const struct type process_type = {

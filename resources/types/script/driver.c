@@ -198,6 +198,18 @@ static void script_clean_up(struct driver *d)
         holds_drop(d->holds, HOLD_UNDO);
 }
 
+static int script_control(struct driver *d, uint32_t function, uint32_t time_ms)
+{
+    const char *user = driver_text(d, "User");
+    const char *number = arena_printf(&d->call, "%" PRIu32, function);
+
+    return program_become(&(struct program){
+        .argv = (const char *const[]){driver_text(d, "ScriptFilepath"), "control", number, NULL},
+        .environment = environment(d, time_ms),
+        .user = user[0] != '\0' ? user : NULL,
+    });
+}
+
 int main(int argc, char **argv)
 {
     static const struct driver_ops ops = {
@@ -206,6 +218,7 @@ int main(int argc, char **argv)
         .offline = script_offline,
         .check = script_check,
         .clean_up = script_clean_up,
+        .control = script_control,
     };
 
     return driver_main(argc, argv, &ops);

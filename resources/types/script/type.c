@@ -12,6 +12,7 @@ static const struct type_property properties[] = {
     NUMBER("CheckTimeout", 10000, UINT32_MAX, "time for looks-alive and for is-alive", MS,
            .min = 1),
     NUMBER("StopTimeout", 10000, UINT32_MAX, "time for offline and for terminate", MS, .min = 1),
+    SWITCH("Controls", 0, "1: the program is also called with control, for control codes"),
 };
 
 static uint32_t ending_ms_for(const struct type *t, const struct value *set)
@@ -30,6 +31,7 @@ const struct type script_type = {
     .instruction_max = UINT32_MAX,
     .instruction_is_text = true,
     .driver = "script",
+    .control_property = "Controls",
     .ending_ms = 10000,
     .ending_ms_for = ending_ms_for,
 };

@@ -48,6 +48,8 @@ const struct type vm_type = {
     .properties = properties,
     .property_count = COUNT(properties),
     .instruction_max = ACTION_MIGRATE,
+    .next_instruction_code = 0x01600014, /* CLUSCTL_RESOURCE_VM_SET_NEXT_OFFLINE_ACTION */
+    .next_instruction_max = ACTION_SHUT_DOWN_FORCE, /* The next offline may not be a move. */
     .instruction = {.words = instruction_words},
     .driver = "vm",
     .shorthand = "vm:",

@@ -1,0 +1,41 @@
+/* Takes the daemon's controls, and sends their answers. */
+#include "base/error.h"
+#include "net/msgpack.h"
+#include "resources/monitor/host_private.h"
+#include "resources/monitor_protocol.h"
+
+static void host_on_controlled(const struct control_answer *answer, void *data)
+{
+    struct bytes b = BYTES_INIT;
+    struct msgpack_sink m;
+
+    if (answer->refused) {
+        rpc_reply_error(data, answer->code, answer->text);
+        return;
+    }
+    msgpack_sink_init(&m, &b);
+    control_answer_write(answer, &m.sink);
+    rpc_reply(data, &b);
+    bytes_release(&b);
+}
+
+void host_control(struct host *h, struct rpc_request *r, const struct value *params)
+{
+    struct control control;
+    struct entry *e;
+    uint64_t id;
+
+    if (monitor_control_read(params, &id, &control) != 0) {
+        rpc_reply_error(r, ERROR_INVALID_PARAMETER, NULL);
+        return;
+    }
+    if (!lease_check(h->lease)) {
+        rpc_reply_error(r, ERROR_RESOURCE_NOT_ONLINE, "the owner has no lease");
+        return;
+    }
+    HASH_FIND(hh, h->entries, &id, sizeof id, e);
+    if (e == NULL)
+        rpc_reply_error(r, ERROR_RESOURCE_NOT_ONLINE, NULL);
+    else
+        unit_control(e->unit, &control, host_on_controlled, r);
+}

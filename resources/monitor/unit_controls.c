@@ -1,0 +1,145 @@
+/* The controls of an online resource (resources/control.h). They reach the handler one at a time,
+ * in the order of their arrival, and never beside a check: scripts and agents are written for one
+ * call at a time, and a check in the middle of a reload could fail the resource. */
+#include <assert.h>
+#include <stdlib.h>
+#include <string.h>
+#include <utlist.h>
+
+#include "base/clock.h"
+#include "base/error.h"
+#include "base/memory.h"
+#include "resources/monitor/unit_private.h"
+
+struct unit_control {
+    uv_timer_t limit;
+    struct unit *unit;
+    struct control control;
+    control_done done;
+    void *data;
+    bool runs; /* The handler has it. Only the first of a unit can run. */
+    struct unit_control *next;
+    uint8_t input[];
+};
+
+static void on_closed(uv_handle_t *handle)
+{
+    free(handle->data);
+}
+
+static void finish(struct unit_control *c, const struct control_answer *answer)
+{
+    LL_DELETE(c->unit->controls, c);
+    uv_close((uv_handle_t *)&c->limit, on_closed);
+    c->done(answer, c->data);
+}
+
+static void give_up(struct unit_control *c, uint32_t code, const char *text)
+{
+    struct unit *u = c->unit;
+
+    if (c->runs)
+        u->life->ops->cancel_control(u->handler);
+    finish(c, &(struct control_answer){.code = code, .text = text, .refused = !c->runs});
+}
+
+static void time_out(struct unit_control *c)
+{
+    give_up(c, ERROR_RESOURCE_CALL_TIMED_OUT,
+            c->runs ? "the control did not end in time, and was killed"
+                    : "the control was not run: its time was over before its turn came");
+}
+
+bool unit_runs_control(const struct unit *u)
+{
+    return u->controls != NULL && u->controls->runs;
+}
+
+void unit_next_control(struct unit *u)
+{
+    while (u->controls != NULL && !u->controls->runs && u->check == CHECK_NONE) {
+        struct unit_control *c = u->controls;
+        struct control_answer answer = {0};
+
+        if (clock_boot_ms() >= c->control.until_ms)
+            time_out(c);
+        else if (u->life->ops->control(u->handler, &c->control, &answer))
+            finish(c, &answer);
+        else
+            c->runs = true;
+    }
+}
+
+/* A check that has fallen due comes first, or a stream of controls would hide a failure. */
+static void go_on(struct unit *u)
+{
+    if (u->check != CHECK_NONE && u->check_waits)
+        unit_begin_check(u, u->check);
+    unit_next_control(u);
+}
+
+static void on_limit(uv_timer_t *timer)
+{
+    struct unit_control *c = timer->data;
+
+    time_out(c);
+    go_on(c->unit);
+}
+
+void unit_on_controlled(const struct control_answer *answer, void *data)
+{
+    struct unit *u = data;
+
+    assert(unit_runs_control(u));
+    finish(u->controls, answer);
+    go_on(u);
+}
+
+void unit_end_controls(struct unit *u)
+{
+    if (unit_runs_control(u))
+        give_up(u->controls, ERROR_OPERATION_ABORTED,
+                "the control was killed, since the resource is no longer online");
+    while (u->controls != NULL)
+        give_up(u->controls, ERROR_RESOURCE_NOT_ONLINE, NULL);
+}
+
+/* The answer's code is 0 if the unit takes another control. */
+static struct control_answer judge(const struct unit *u)
+{
+    const struct unit_control *c;
+    unsigned count;
+
+    if (u->state != MONITOR_ONLINE)
+        return control_refusal(ERROR_RESOURCE_NOT_ONLINE, NULL);
+    if (u->life->ops->control == NULL)
+        return control_refusal(ERROR_INVALID_FUNCTION, "its type has no control codes");
+    LL_COUNT(u->controls, c, count);
+    if (count >= CONTROLS_PER_RESOURCE_MAX)
+        return control_refusal(RPC_S_SERVER_TOO_BUSY, "too many controls wait for the resource");
+    return (struct control_answer){0};
+}
+
+void unit_control(struct unit *u, const struct control *control, control_done done, void *data)
+{
+    const struct control_answer refusal = judge(u);
+    uint64_t now_ms = clock_boot_ms();
+    struct unit_control *c;
+
+    if (refusal.code != 0) {
+        done(&refusal, data);
+        return;
+    }
+    c = xcalloc(1, sizeof *c + control->len);
+    *c = (struct unit_control){.unit = u, .control = *control, .done = done, .data = data};
+    if (control->len > 0)
+        memcpy(c->input, control->input, control->len);
+    c->control.input = c->input;
+    LL_APPEND(u->controls, c);
+    uv_timer_init(u->env->loop, &c->limit);
+    c->limit.data = c;
+    uv_update_time(u->env->loop);
+    uv_timer_start(&c->limit, on_limit, control->until_ms > now_ms ? control->until_ms - now_ms : 0,
+                   0);
+    unit_next_control(u);
+}
