@@ -17,6 +17,7 @@
 #include <uv.h>
 
 #include "groupmgr/groupmgr.h"
+#include "node/control_memory.h"
 #include "resources/monitor.h"
 
 struct executor;
@@ -69,6 +70,15 @@ void executor_wind_down(struct executor *x);
 
 /* See monitor_try_watchdog(). */
 void executor_try_watchdog(const struct executor *x, monitor_trial_done done, void *data);
+
+enum { EXECUTOR_CONTROLS_MAX = 32 }; /* Controls that the monitor has not answered. */
+/* Send a control to a resource of this node, unless the caller has sent it before; a caller whose
+ * `client` is 0 is not remembered. The control is refused after `until_ms` of the cluster's time,
+ * unless that is 0. The caller's `done` is called once, perhaps from inside this call. */
+void executor_control(struct executor *x, uint64_t resource, const struct control *control,
+                      uint64_t until_ms, const struct control_caller *caller);
+/* Answer a control as executor_control() does, and return true, only if it was sent here before. */
+bool executor_repeat_control(struct executor *x, const struct control_caller *caller);
 
 /* Get what the end of some resource here waits for, and that resource's id; NULL: no end waits.
  * Borrowed until the monitor next reports. */

@@ -1,6 +1,6 @@
 /* Shared by the files of the executor only: executor.c (compares what is wanted with what is, and
- * reports), executor_looks.c (which resources are looked at, and when) and monitor_commands.c
- * (orders to the monitor, winding down). */
+ * reports), executor_looks.c (which resources are looked at, and when), executor_controls.c and
+ * monitor_commands.c (orders to the monitor, winding down). */
 #ifndef HOLDFAST_NODE_EXECUTOR_PRIVATE_H
 #define HOLDFAST_NODE_EXECUTOR_PRIVATE_H
 
@@ -85,6 +85,8 @@ struct executor {
     unsigned queued;
     struct looks looks; /* Looks that are not made yet. */
     uv_timer_t later;   /* Sends the queue and goes on looking at the end of the turn. */
+    struct control_memory controls;
+    unsigned controls_running;
     bool closing;
 };
 
