@@ -12,9 +12,12 @@ import json
 import os
 import pathlib
 import secrets
+import socket
 import sys
 from collections.abc import Iterator
 from typing import Any
+
+import msgpack
 
 TOP = pathlib.Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(TOP / "tests/machines"))
@@ -23,6 +26,7 @@ from machines import Machine, at_once, site, wait_for, why_not  # noqa: E402,F40
 
 BUILD = TOP / "build" / os.environ.get("HOLDFAST_TEST_MODE", "release")
 DATA = "/var/lib/holdfast"
+SOCKET = "/run/holdfast/api.sock"
 SECRET_FILE, SECRET = "/etc/holdfast/secret", secrets.token_hex(32)  # Of the founders.
 # For tests that cut no node off: on a busy machine no node may lose its lease by chance.
 ROOMY_LEASE_MS = 10000
@@ -56,6 +60,15 @@ class Host:
         """The answer as JSON; None if the command fails."""
         done = self.machine.try_run("holdfast", "--json", *words)
         return json.loads(done.stdout) if done.returncode == 0 else None
+
+    def control(self, name: str, code: int, data: bytes = b"") -> bytes | int:
+        """Sends a control to the resource; gives its answer, or the code of its error."""
+        with socket.socket(socket.AF_UNIX) as node:
+            node.connect(str(self.path(SOCKET)))
+            node.sendall(msgpack.packb([0, 1, "resource.control",
+                                        {"name": name, "code": code, "data": data}]))
+            _, _, error, result = next(msgpack.Unpacker(node.makefile("rb", 0)))
+        return error["code"] if error else result["data"]
 
     def wait(self, kind: str, name: str, state: str, seconds: float = 60) -> Any:
         """Waits until the group or resource has that state; gives what `show` says then."""

@@ -522,3 +522,22 @@ def test_the_guide_takes_running_services_over_and_all_its_commands_work(site):
     assert n3.succeeds(serves(80, "10.99.0.81"))
     n3.sh("holdfast group offline web --wait; holdfast cluster set FencingRequired=off")
     n3.sh("holdfast fence level n1 1")
+
+
+# ---------------------------------------------------------------- controls
+
+def test_a_control_runs_the_action_that_it_is_mapped_to(node):
+    puppet = Puppet(node, "ControlActions=1:reload", "ControlActions=2:odd", "ControlActions=3:bad")
+    puppet.before("reload", "echo $OCF_RESKEY_CRM_meta_name of $OCF_RESKEY_Number")
+    puppet.before("odd", "exit 3")
+    puppet.before("bad", "exit 1")
+    puppet.online()
+    assert [node.control(puppet.name, 0x01200000 | f << 2) for f in (1, 2, 3, 4)] == [b"", 1, 31, 1]
+    assert f"reload of {puppet.number}" in node.holdfast("resource", "logs", puppet.name)
+    assert puppet.state() == "Online"
+
+
+@pytest.mark.parametrize("item,words", [("1:stop", "only the cluster"), ("reload", "FUNCTION:")])
+def test_a_control_action_that_cannot_be_keeps_it_from_starting(node, item, words):
+    puppet = Puppet(node, f"ControlActions={item}")
+    assert words in puppet.fails_to_start() and "start" not in puppet.calls()

@@ -70,6 +70,18 @@ def test_it_starts_and_stops_with_its_instruction(node, service):
     assert not service.daemons() and not service.drivers()
 
 
+def test_a_control_runs_as_the_user_and_with_the_secrets(node, service):
+    service.online()
+    assert node.control(service.name, 0x01200008) == 1
+    node.holdfast("resource", "offline", service.name, "--wait")
+    node.sh(f"rm /tmp/{service.name}.*")
+    node.holdfast("resource", "set", service.name, "Controls=on", "User=nobody", "Secrets=key=abc")
+    service.file("control").write_text(
+        'echo $2 $(id -un) $(cat /dev/stdin $CREDENTIALS_DIRECTORY/key) >/dev/stdout; exit\n')
+    service.online()
+    assert node.control(service.name, 0x01200008, b"data") == b"2 nobody dataabc\n"
+
+
 def test_the_budget_follows_the_stop_timeout_until_it_is_chosen(node, service):
     def change(*words):
         answer = node.ask("resource", "set", service.name, *words)

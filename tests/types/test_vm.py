@@ -164,6 +164,26 @@ def test_a_saved_guest_goes_on_elsewhere_but_never_from_an_old_state(nodes, vm):
     assert vm.boots() == 2 and vm.states() == []
 
 
+def test_a_control_sets_the_action_of_the_next_offline_only(new_vm):
+    def set_next(action):
+        return vm.n1.control(vm.name, 0x01600014, action.to_bytes(4, "little"))
+
+    vm = new_vm()
+    vm.online()
+    assert set_next(4) == 87 and vm.n1.control(vm.name, 0x01600004) == 1
+    assert set_next(0) == b""
+    vm.crash_driver()
+    vm.offline()
+    assert vm.states() == []
+    vm.online()
+    vm.n1.holdfast("resource", "set", vm.name, "StatePath=")
+    assert set_next(0) == b""
+    assert "without StatePath" in vm.refuses("offline", instruction="save")
+    vm.set(f"StatePath={vm.state_path}")
+    vm.offline()
+    assert vm.file("*.saved")
+
+
 def test_a_state_from_before_a_restore_is_resumed_once_it_is_renamed(vm):
     vm.online()
     vm.offline("save")
