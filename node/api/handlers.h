@@ -18,6 +18,7 @@ void serve_digest(const struct request *r); /* digest.c */
 void serve_past(const struct request *r);   /* past.c */
 void serve_whatif(const struct request *r); /* whatif.c */
 void serve_logs(const struct request *r);   /* resource_logs.c */
+void serve_control(const struct request *r); /* control.c */
 void serve_type(const struct request *r);   /* typed_calls.c */
 void serve_resource_create(const struct request *r);
 void serve_resource_set(const struct request *r);
@@ -53,6 +54,7 @@ void serve_peer_type(const struct request *r); /* type_search.c */
 void serve_watchdog(const struct request *r); /* watchdog.c */
 void serve_own_rekey(const struct request *r); /* rekey.c */
 void serve_output(const struct request *r);   /* resource_logs.c */
+void serve_peer_control(const struct request *r); /* control.c */
 void serve_seen(const struct request *r);     /* access.c */
 void serve_unlisted(const struct request *r); /* secure.c */
 

@@ -54,6 +54,7 @@ struct api {
     bool digesting;                   /* A digest is being made (digest.c). */
     struct digest_query *digest_next; /* For calls that came meanwhile; NULL: none. */
     unsigned rehearsals;              /* Rehearsals under way in other threads (whatif.c). */
+    unsigned controls;                /* Calls under way in control.c. */
     unsigned type_searches;   /* Searches that run, or have questions under way (type_search.c). */
     uint64_t resets_until_ms; /* A watchdog test may reset this node until then (watchdog.c). */
     struct logged_refusal refusals[NODES_MAX];

@@ -215,6 +215,7 @@ def refusal_of(rpc, method, params):
     ("fence.test", {"name": "n1"}),
     ("fence.watchdog", {"name": "n2"}),
     ("resource.logs", {"name": "r"}),
+    ("resource.control", {"name": "r", "code": 0x01200004}),
     ("cluster.survey", {}),
     ("cluster.recover", {"name": "local", "epoch": 1, "last_term": 1, "last_index": 1}),
     # Whoever may not change the cluster may not say that he is a node either.
