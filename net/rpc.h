@@ -1,9 +1,12 @@
 /* MessagePack-RPC over stream sockets, on a libuv loop.
  *
- *   request       [0, id, method, params]     params is one map (or nil)
+ *   request       [0, id, method, params]     params is a map, an array or nil
  *   response      [1, id, error, result]      error is nil or a map
  *                                             {code, name, message}
  *   notification  [2, method, params]
+ *
+ * This side sends params as a map. The specification has an array there, and stock clients insist
+ * on it: a peer that has sent a request with an array gets notifications with `[map]`.
  *
  * Both sides may send any of the three. One struct rpc_conn is one connection,
  * accepted by a struct rpc_server or made by rpc_dial(). Everything runs on
@@ -47,9 +50,9 @@ struct rpc_limits {
 /* The callbacks of a connection; one table serves many connections. `data` is the pointer that the
  * server or rpc_dial() was given. Any member may be NULL. */
 struct rpc_handlers {
-    /* A request arrived. `params` (never NULL, may be nil) lives until the
-     * function returns. The handler answers `r` exactly once, now or later, with
-     * one of the rpc_reply functions. */
+    /* A request arrived. `params` (a map, an array or nil; never NULL) lives until the function
+     * returns. The handler answers `r` exactly once, now or later, with one of the rpc_reply
+     * functions. */
     void (*request)(struct rpc_conn *c, struct rpc_request *r, const char *method,
                     const struct value *params, void *data);
     void (*notification)(struct rpc_conn *c, const char *method, const struct value *params,

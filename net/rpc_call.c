@@ -99,6 +99,8 @@ void rpc_notify(struct rpc_conn *c, const char *method, const struct bytes *para
     sink_array(&m.sink, 3);
     sink_uint(&m.sink, 2);
     sink_str(&m.sink, method);
+    if (c->wants_arrays)
+        sink_array(&m.sink, 1);
     params_append(out, params);
     rpc_out_queued(c);
 }

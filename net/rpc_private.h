@@ -114,6 +114,7 @@ struct rpc_conn {
 
     struct bytes in;
     struct msgpack_scan scan; /* Scan of the frame at the start of `in`. */
+    bool wants_arrays;        /* The peer has sent a request whose params were an array. */
     bool dispatching;
     bool has_backlog; /* `in` may hold whole frames. */
     struct rpc_request *requests;

@@ -24,24 +24,26 @@ bool rpc_is_stalled(const struct rpc_conn *c)
 
 /* --------------------------------------------------------------- messages */
 
-static bool is_text(const struct value *v)
+/* Some clients send a method's name as bytes. The decoder ends those with a NUL, too. */
+static bool is_name(const struct value *v)
 {
-    return v->type == VALUE_STR && memchr(v->str, '\0', v->len) == NULL;
+    return (v->type == VALUE_STR || v->type == VALUE_BIN) && memchr(v->str, '\0', v->len) == NULL;
 }
 
 static bool is_params(const struct value *v)
 {
-    return v->type == VALUE_MAP || v->type == VALUE_NIL;
+    return v->type == VALUE_MAP || v->type == VALUE_ARRAY || v->type == VALUE_NIL;
 }
 
 static const char *request_dispatch(struct rpc_conn *c, const struct value *message, size_t len)
 {
     const struct value *items = message->items;
 
-    if (message->len != 4 || items[1].type != VALUE_UINT || !is_text(&items[2]))
+    if (message->len != 4 || items[1].type != VALUE_UINT || !is_name(&items[2]))
         return "a request is [0, id, method, params]";
     if (!is_params(&items[3]))
-        return "the params of a request are a map or nil";
+        return "the params of a request are a map, an array or nil";
+    c->wants_arrays |= items[3].type == VALUE_ARRAY;
     rpc_request_arrived(c, message, len);
     return NULL;
 }
@@ -50,10 +52,10 @@ static const char *notification_dispatch(struct rpc_conn *c, const struct value 
 {
     const struct value *items = message->items;
 
-    if (message->len != 3 || !is_text(&items[1]))
+    if (message->len != 3 || !is_name(&items[1]))
         return "a notification is [2, method, params]";
     if (!is_params(&items[2]))
-        return "the params of a notification are a map or nil";
+        return "the params of a notification are a map, an array or nil";
     if (c->handlers->notification != NULL)
         c->handlers->notification(c, items[1].str, &items[2], c->data);
     return NULL;

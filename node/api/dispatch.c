@@ -1,11 +1,10 @@
 /* Passes each call to its handler. No handler is reached before the caller's right (rights.h) and
  * the parameters have been checked against the call's row in the table (table.h), in this order. */
-#include <stdio.h>
-
 #include "base/error.h"
 #include "node/api/connection.h"
 #include "node/api/handlers.h"
 #include "node/api/limits.h"
+#include "node/api/positional.h"
 #include "node/api/private.h"
 #include "node/api/rights.h"
 #include "node/api/table.h"
@@ -19,7 +18,7 @@ static uint32_t check_params(const struct request *r, char fault[PARAMS_FAULT_BY
 {
     if (r->params->type == VALUE_MAP || r->params->type == VALUE_NIL)
         return method_check(r->method, r->params, NULL, fault);
-    snprintf(fault, PARAMS_FAULT_BYTES, "parameters must be a map");
+    positional_explain(r->method, fault);
     return ERROR_INVALID_PARAMETER;
 }
 
@@ -96,13 +95,19 @@ void dispatch_request(struct rpc_conn *conn, struct rpc_request *rpc, const char
 {
     struct connection *c = identified(conn);
     struct request r = {data, method_find(method, false), &c->caller, params, rpc};
+    struct arena arena = {0};
 
     if (refuse_if_not_ready(r.api, rpc))
         return;
-    if (r.method == NULL || r.method->serve == NULL)
+    if (r.method == NULL || r.method->serve == NULL) {
         refuse_unknown(c, rpc, method);
-    else
-        judge_and_serve(c, &r, true);
+        return;
+    }
+    /* An array that has no map form stays as it is. check_params() refuses it, once the caller has
+     * been found to have the right to hear why. */
+    r.params = positional_to_map(r.method, params, &arena);
+    judge_and_serve(c, &r, true);
+    arena_release(&arena);
 }
 
 void dispatch_again(const struct request *held)

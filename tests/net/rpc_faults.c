@@ -113,7 +113,8 @@ Test(rpc_faults, messages_of_a_wrong_shape_are_refused)
     PUNISHED("\x94\x00\xff\xa1x\x80");     /* id negative */
     PUNISHED("\x94\x00\x01\x05\x80");      /* method no string */
     PUNISHED("\x94\x00\x01\xa2x\x00\x80"); /* method with a NUL */
-    PUNISHED("\x94\x00\x01\xa1x\x90");     /* params an array */
+    PUNISHED("\x94\x00\x01\xa1x\x01");     /* params a number */
+    PUNISHED("\x94\x00\x01\xc4\x01\x00\x80"); /* method of bytes with a NUL */
     PUNISHED("\x93\x00\x01\xa1x");         /* request of three */
     PUNISHED("\x94\x02\xa1x\x80\xc0");     /* notification of four */
     PUNISHED("\x93\x02\x01\x80");          /* method no string */
