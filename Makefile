@@ -115,6 +115,17 @@ $(BUILD)/%.o: %.c
 	@$(if $(V),,echo "  CC    $@")
 	$(Q)$(CC) $(CPPFLAGS) $(CFLAGS) -c -o $@ $<
 
+# ------------------------------------------------------------------ python
+# `make python` writes the generated modules of python/holdfast anew, from the tables of calls and
+# of error codes. They are checked in, so that the package works from the tree.
+$(BUILD)/print-tables: $(BUILD)/python/print_tables.o $(NODE) $(CONSENSUS) $(RESOURCES) $(GROUPMGR) $(NET) $(BASE)
+	@$(if $(V),,echo "  LINK  $@")
+	$(Q)$(CC) $(LDFLAGS) -o $@ $^ $(LIBS_NODE) $(LIBS_NET) $(LIBS_TLS) $(LIBS_BASE)
+.PHONY: python python-build
+python-build: $(BUILD)/print-tables
+python: python-build
+	$(Q)python/generate.py $(BUILD)/print-tables python/holdfast tests/cluster/data/positions.txt
+
 # ------------------------------------------------------------------- tests
 # tests/PART/*.c make one Criterion program each, linked with no more than the
 # part and those below it: what does not belong does not link.
@@ -202,10 +213,10 @@ $(CORPORA:%=$(BUILD)/tests/fuzz-%): $(BUILD)/tests/fuzz-%: $(BUILD)/tests/fuzz/%
 
 .PHONY: test tests-build
 tests-build: build faults-build $(UNITS) $(addprefix $(BUILD)/tests/corpus-,$(CORPORA)) $(BUILD)/tests/play-scenarios \
-             $(BUILD)/tests/sim/sim $(BUILD)/tests/log-lives $(BUILD)/tests/bench/groupmgr chaos-build floods-build
+             $(BUILD)/tests/sim/sim $(BUILD)/tests/log-lives $(BUILD)/tests/bench/groupmgr chaos-build floods-build python-build
 test:
 	@scripts/deps --tests
-	@$(MAKE) --no-print-directory -j$$(nproc) MODE=release build manuals faults-build chaos-build floods-build
+	@$(MAKE) --no-print-directory -j$$(nproc) MODE=release build manuals faults-build chaos-build floods-build python-build
 	@scripts/test
 
 # `make log-lives SEEDS=n [FROM=s]`: random histories of a log on real files.

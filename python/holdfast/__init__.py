@@ -1,0 +1,18 @@
+"""The client of Holdfast clusters: docs/python.md.
+
+    with holdfast.Cluster() as cluster:
+        cluster.wait(cluster.group.move("web", node="n2"))
+
+holdfast.aio has the same for asyncio. Both only carry out the steps (steps.py) of one core, which
+makes all decisions and touches no socket.
+"""
+
+from .blocking import Cluster, Events
+from .codes import Code
+from .errors import Error, OperationFailed, OutcomeUnknown, Unavailable
+from .family import Answer
+from .follower import Event, Gap
+from .proplist import property_list
+
+__all__ = ["Answer", "Cluster", "Code", "Error", "Event", "Events", "Gap", "OperationFailed",
+           "OutcomeUnknown", "Unavailable", "property_list"]

@@ -1,0 +1,193 @@
+"""The package at a real node."""
+
+import asyncio
+import concurrent.futures
+import os
+import pathlib
+import re
+import subprocess
+import sys
+
+import harness
+import pytest
+from played_peers import Played, losing_first_answer
+
+import holdfast
+import holdfast.aio
+from holdfast import Code, Gap
+
+
+@pytest.fixture(scope="module")
+def node():
+    with harness.Cluster(1) as made:
+        yield made
+
+
+@pytest.fixture
+def cluster(node):
+    with holdfast.Cluster(node.socket("n1")) as opened:
+        yield opened
+
+
+def make_group(cluster, name, **properties):
+    cluster.group.create(name)
+    cluster.resource.create(f"{name}-r", name, "dummy", properties=properties)
+
+
+def test_a_refusal_has_code_name_and_message(cluster):
+    with pytest.raises(holdfast.Error) as refused:
+        cluster.group.get("nothing")
+    error = refused.value
+    assert (type(error), error.code, error.name) == (holdfast.Error, 5013, "ERROR_GROUP_NOT_FOUND")
+    assert error.message and error.message in str(error)
+
+
+def test_wait_returns_the_group_as_it_ended_and_instructions_arrive(cluster):
+    make_group(cluster, "slow", OnlineDelay=200, OfflineDelay=200)
+    answer = cluster.group.online("slow", node="N1")
+    assert answer["code"] == Code.ERROR_IO_PENDING
+    assert cluster.wait(answer)["state"] == "Online"
+    assert cluster.wait(cluster.resource.restart("slow-r"))["state"] == "Online"
+    ended = cluster.wait(cluster.group.offline("slow", instructions={"Dummy": "grüß"}))
+    assert ended["state"] == "Offline" and "Dummy=grüß" in ended["resources"][0]["text"]
+
+
+def test_wait_raises_what_went_wrong(cluster):
+    make_group(cluster, "bad", FailOnline=1117, RestartAction=0)
+    with pytest.raises(holdfast.OperationFailed, match="bad-r") as failed:
+        cluster.wait(cluster.group.online("bad"))
+    assert (failed.value.code, failed.value.ended["state"]) == (1117, "Failed")
+
+    make_group(cluster, "stays", StayOnline=170)
+    cluster.wait(cluster.group.online("stays"))
+    with pytest.raises(holdfast.OperationFailed) as failed:
+        cluster.wait(cluster.resource.restart("stays-r"))
+    assert (failed.value.code, failed.value.ended["state"]) == (170, "Online")
+
+    make_group(cluster, "hangs", HangOnline=1)
+    with pytest.raises(holdfast.Error, match="goes on") as late:
+        cluster.wait(cluster.group.online("hangs"), timeout=0.1)
+    assert late.value.code == Code.ERROR_TIMEOUT
+
+
+def test_a_change_whose_answer_is_lost_is_made_once(node):
+    with Played(losing_first_answer(node.socket("n1"), "group.create")) as relay:
+        with holdfast.Cluster(relay.where) as cluster:
+            assert cluster.group.create("once")["code"] == 0
+        first, second = relay.sent("group.create")
+    assert all(first[key] == second[key] for key in ("client", "seq", "until_ms"))
+
+
+def test_a_call_that_is_too_large_is_refused_at_once(cluster):
+    with pytest.raises(holdfast.Error, match="4 MiB") as refused:
+        cluster.group.create("large", properties={"Description": "x" * (4 << 20)})
+    assert type(refused.value) is holdfast.Error
+    assert cluster.group.list(prefix="large") == []
+
+
+def test_threads_share_a_cluster(cluster):
+    names = [f"thread{i}" for i in range(40)]
+    with concurrent.futures.ThreadPoolExecutor(12) as pool:
+        assert len({answer["index"] for answer in pool.map(cluster.group.create, names)}) == 40
+    assert {group["name"] for group in cluster.group.list(prefix="thread")} == set(names)
+
+
+def test_a_forked_child_is_another_client(node):
+    script = """if True:
+        import os, holdfast
+        cluster = holdfast.Cluster()
+        cluster.status()
+        if os.fork() == 0:
+            cluster.group.create("fork-child")
+            os._exit(0)
+        os.wait()
+        cluster.group.create("fork-parent")
+        print(len(cluster.group.list(prefix="fork-")))"""
+    assert run_python(node, script) == "2\n"
+
+
+def run_python(node, script):
+    env = {**os.environ, "PYTHONPATH": str(harness.TOP / "python"),
+           "HOLDFAST_SOCKET": str(node.socket("n1"))}
+    return subprocess.check_output([sys.executable, "-c", script], env=env, text=True, timeout=60)
+
+
+def test_the_examples_of_the_manual_run(node):
+    page = (harness.TOP / "docs/python.md").read_text()
+    blocking, asynchronous = re.findall(r"```python\n(import (?:holdfast|asyncio)\n.*?)```", page,
+                                        re.S)
+    assert run_python(node, blocking) == "Online n1\n"
+    assert "n1 Up\n" in run_python(node, asynchronous)
+
+
+def test_a_socket_with_a_long_path_is_reached(node, tmp_path):
+    folder = tmp_path / ("x" * 120)
+    folder.symlink_to(node.dir / "n1")
+    with holdfast.Cluster(folder / "api.sock") as cluster:
+        assert cluster.status()["node"] == "n1"
+
+
+def test_a_gap_stands_for_the_events_that_are_no_longer_kept(cluster):
+    cluster.group.create("busy")
+    with cluster.follow() as events:
+        after, epoch = events.position
+    for i in range(520):
+        cluster.group.set("busy", properties={"Description": str(i)})
+    with cluster.follow(after, epoch) as events:
+        gap, event = next(events), next(events)
+    assert gap.missed >= 8 and event["number"] == after + gap.missed + 1
+
+
+@pytest.mark.parametrize("ahead,other_epoch", [(0, 1), (10**6, 0)])
+def test_a_position_in_another_history_is_a_gap(cluster, ahead, other_epoch):
+    with cluster.follow() as events:
+        after, epoch = events.position
+    with cluster.follow(after + ahead, epoch + other_epoch) as events:
+        assert next(events) == Gap(None)
+        cluster.group.create(f"history{ahead}")
+        assert any(event["name"] == f"history{ahead}" for event in events)
+
+
+def test_asyncio_calls_waits_and_follows(node):
+    async def main():
+        async with holdfast.aio.Cluster(f"127.0.0.1:{node.port('n1')}") as cluster:
+            assert (await cluster.identity.get())["you"]["kind"] == "key"
+            async with cluster.follow() as events:
+                names = {f"task{i}" for i in range(30)}
+                await asyncio.gather(*map(cluster.group.create, names))
+                async for event in events:
+                    names.discard(event["name"])
+                    if not names:
+                        break
+                with pytest.raises(TimeoutError):
+                    async with asyncio.timeout(0.05):
+                        async for _ in events:
+                            pass
+                await cluster.resource.create("task-r", "task0", "dummy")
+                while (await events.poll(30))["name"] != "task-r":
+                    pass
+            return await cluster.wait(await cluster.group.online("task0"))
+
+    assert asyncio.run(main())["state"] == "Online"
+
+
+def test_closing_leaves_no_descriptor_and_ends_calls(node):
+    def sockets():
+        return {os.readlink(fd) for fd in pathlib.Path("/proc/self/fd").iterdir()
+                if fd.is_socket()}
+
+    before = sockets()
+    with holdfast.Cluster(f"login:{node.dir}/login") as cluster, cluster.follow():
+        cluster.status()
+        assert len(sockets() - before) == 2
+    assert sockets() <= before
+    with pytest.raises(holdfast.Error, match="closed"):
+        cluster.status()
+
+
+def test_the_generated_modules_are_up_to_date(tmp_path):
+    subprocess.run([harness.TOP / "python/generate.py", harness.BIN / "print-tables", tmp_path],
+                   check=True)
+    for name in ("calls.py", "codes.py"):
+        kept = harness.TOP / "python/holdfast" / name
+        assert kept.read_text() == (tmp_path / name).read_text(), "run `make python`"
