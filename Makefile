@@ -298,6 +298,10 @@ UNITDIR    = $(PREFIX)/lib/systemd/system
 MANDIR     = $(PREFIX)/share/man
 COMPLETION = $(PREFIX)/share/bash-completion/completions
 SAMPLE     = $(PREFIX)/share/holdfast/holdfast.conf
+# Debian's Python looks in python3 below /usr, and in python3.N below /usr/local.
+PYTHON_NAME = $(if $(filter /usr,$(PREFIX)),python3,$(notdir $(realpath /usr/bin/python3)))
+PYTHONDIR  = $(PREFIX)/lib/$(PYTHON_NAME)/dist-packages
+PYTHON_PARTS = $(patsubst python/%,%,$(wildcard python/holdfast/*.py python/holdfast/*/*.py)) holdfast/py.typed
 INSTALLED  = $(PREFIX)/sbin/holdfastd $(PREFIX)/sbin/holdfast-monitor $(PREFIX)/bin/holdfast \
     $(LIBDIR)/libclusapi.so.0 $(LIBDIR)/libclusapi.so $(LIBDIR)/pkgconfig/clusapi.pc \
     $(addprefix $(PREFIX)/include/clusapi/,$(notdir $(wildcard clusapi/include/*.[hH]))) \
@@ -305,7 +309,8 @@ INSTALLED  = $(PREFIX)/sbin/holdfastd $(PREFIX)/sbin/holdfast-monitor $(PREFIX)/
     $(MANDIR)/man8/holdfast-monitor.8 $(COMPLETION)/holdfast $(UNITDIR)/holdfastd.service $(SAMPLE) \
     $(PREFIX)/bin/holdfast-faults $(MANDIR)/man1/holdfast-faults.1 $(COMPLETION)/holdfast-faults \
     $(addprefix $(PREFIX)/lib/holdfast/drivers/,$(DRIVER_NAMES)) $(dir $(SAMPLE))replicated-postgresql \
-    $(addprefix $(FAULTS)/,$(FAULTS_PARTS) faults-shim.so cluster docker-compose.yml)
+    $(addprefix $(FAULTS)/,$(FAULTS_PARTS) faults-shim.so cluster docker-compose.yml) \
+    $(addprefix $(PYTHONDIR)/,$(PYTHON_PARTS))
 # What holdfast-faults works with: tests/faults, and of tests/chaos what is not for this tree only.
 FAULTS       = $(PREFIX)/lib/holdfast
 FAULTS_PARTS = $(patsubst tests/%,%,$(wildcard tests/faults/*.py) \
@@ -318,7 +323,7 @@ $(BUILD)/manuals/holdfast.1: scripts/manuals docs/configuration.md docs/when-thi
                              tests/faults/command.py $(PROGRAMS)
 	@scripts/manuals $(BUILD) $(@D)
 
-.PHONY: install-programs install-files install-faults uninstall deb
+.PHONY: install-programs install-files install-faults install-python uninstall deb
 install:
 	@scripts/deps
 	@$(MAKE) --no-print-directory -j$$(nproc) build
@@ -340,7 +345,9 @@ install-faults: faults-build
 	$(call to,644,$(BUILD)/tests/faults-shim.so,$(FAULTS)/faults-shim.so)
 	$(call to,755,scripts/cluster,$(FAULTS)/cluster)
 	$(call to,644,docker-compose.yml,$(FAULTS)/docker-compose.yml)
-install-files: install-programs install-faults manuals
+install-python:
+	$(foreach part,$(PYTHON_PARTS),$(call to,644,python/$(part),$(PYTHONDIR)/$(part)) &&) true
+install-files: install-programs install-faults install-python manuals
 	ln -sf libclusapi.so.0 $(DESTDIR)$(LIBDIR)/libclusapi.so
 	install -d $(DESTDIR)$(PREFIX)/include/clusapi $(DESTDIR)$(LIBDIR)/pkgconfig $(DESTDIR)$(UNITDIR)
 	install -m 644 clusapi/include/*.[hH] $(DESTDIR)$(PREFIX)/include/clusapi
@@ -358,10 +365,12 @@ install-files: install-programs install-faults manuals
 # What `make install` put there. The configuration and the data stay.
 uninstall:
 	rm -f $(addprefix $(DESTDIR),$(INSTALLED))
+	rm -rf $(addprefix $(DESTDIR)$(PYTHONDIR)/holdfast,/__pycache__ /windll/__pycache__)
 	@rmdir $(DESTDIR)$(PREFIX)/include/clusapi $(DESTDIR)$(dir $(SAMPLE)) \
+	    $(addprefix $(DESTDIR)$(PYTHONDIR)/holdfast,/windll /) \
 	    $(addprefix $(DESTDIR)$(FAULTS),/faults /chaos /drivers /) 2>/dev/null || true
 
-# `make deb`: four Debian packages in build/deb.
+# `make deb`: five Debian packages in build/deb.
 deb:
 	@scripts/deps --deb
 	@$(MAKE) --no-print-directory -j$$(nproc) MODE=release build
@@ -393,7 +402,8 @@ help:
 	@echo "make bench-processes  1,000 processes on one node: running in 10 s, idle at 3 % of a core"
 	@echo "make bench-floods  thousands of callers that misbehave, SECONDS=60 each: no lease lost"
 	@echo "make bench-ending  how long hundreds of services take to be gone"
-	@echo "make deb        four Debian packages, in build/deb"
+	@echo "make python     write the generated modules of the Python package anew"
+	@echo "make deb        five Debian packages, in build/deb"
 	@echo "make install    to PREFIX=/usr/local; make uninstall takes it away again"
 	@echo "make clean      remove build/"
 

@@ -100,3 +100,19 @@ def test_an_upgrade_keeps_the_daemon_if_no_new_one_could_start(package: pathlib.
         assert done.returncode == 0 and '"mistyped"' in done.stderr
         n1.run("systemctl", "stop", "holdfastd")
         assert "systemctl status holdfastd" in n1.try_run("holdfast", "cluster", "status").stderr
+
+
+def test_python_finds_the_node_and_the_library_and_leaves_nothing(package: pathlib.Path) -> None:
+    with site(1) as (n1,):
+        install(n1, package)
+        n1.run("holdfast", "cluster", "create")
+        for name in ("libclusapi0", "python3-holdfast"):
+            (deb,) = package.parent.glob(f"{name}_*.deb")
+            n1.path(f"/root/{deb.name}").write_bytes(deb.read_bytes())
+            n1.run("dpkg", "--install", f"/root/{deb.name}")
+        said = n1.run("/usr/bin/python3", "-c", "import ctypes, holdfast, holdfast.windll; print("
+                      "holdfast.Cluster().status()['node'], "
+                      "ctypes.windll.clusapi.OpenCluster(None) != 0)")
+        assert said.split() == [n1.name, "True"]
+        n1.run("dpkg", "--purge", "python3-holdfast")
+        assert not n1.path("/usr/lib/python3/dist-packages/holdfast").exists()

@@ -94,7 +94,14 @@ def test_uninstall_takes_away_what_install_brought(tmp_path: pathlib.Path) -> No
     assert said.startswith("holdfast ")
     unit = (tmp_path / "usr/local/lib/systemd/system/holdfastd.service").read_text()
     assert "ExecStart=/usr/local/sbin/holdfastd " in unit
+    # An import leaves compiled files, and a folder that stayed could still be imported.
+    (packages,) = tmp_path.glob("usr/local/lib/python3.*/dist-packages")
+    assert f"/{packages.relative_to(tmp_path)}" in run(
+        "/usr/bin/python3", "-c", "import site; print(site.getsitepackages())")
+    run("/usr/bin/python3", "-c", "import holdfast.aio, holdfast.windll",
+        env={"PYTHONPATH": str(packages)})
     make("uninstall", to)
+    assert list(packages.iterdir()) == []
     assert [path for path in tmp_path.rglob("*") if not path.is_dir()] == []
 
 
@@ -148,7 +155,9 @@ def test_the_packages_are_sound(tmp_path: pathlib.Path) -> None:
     run("scripts/deb", "--version", "0.1.0+test", "--to", tmp_path / "deb")
     debs = sorted((tmp_path / "deb").iterdir())
     assert [deb.name.split("_")[0] for deb in debs] == [
-        "holdfast-libvirt", "holdfast", "libclusapi-dev", "libclusapi0"]
+        "holdfast-libvirt", "holdfast", "libclusapi-dev", "libclusapi0", "python3-holdfast"]
+    assert "./usr/lib/python3/dist-packages/holdfast/py.typed" in run("dpkg-deb", "-c", debs[4])
+    assert "python3/" not in run("dpkg-deb", "-c", debs[1])
     depends = run("dpkg-deb", "-f", debs[1], "Depends")
     assert re.search(r"libraft0 \(>= 0\.22", depends)
     if shutil.which("lintian"):
