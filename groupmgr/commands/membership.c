@@ -70,7 +70,10 @@ static uint32_t join_check(const struct cluster *c, const struct command *cmd, s
         (node_is_vacant(c, namesake) || (cmd->join.flags & NODE_JOIN_REPLACE) != 0)) {
         *ret_known = namesake;
         code = replace_check(c, namesake, cmd, reply);
-        return code != 0 || node_is_vacant(c, namesake) ? code : vacate_check(c, namesake, reply);
+        /* A node that came up without naming a disk looks vacant, but is not to be replaced. */
+        if (code == 0 && (!node_is_vacant(c, namesake) || node_is_up(namesake)))
+            code = vacate_check(c, namesake, reply);
+        return code;
     }
     if (namesake != NULL)
         return refuse(reply, ERROR_CLUSTER_NODE_EXISTS,

@@ -220,3 +220,19 @@ Test(membership, an_id_is_never_given_twice)
     cr_assert_not(cluster_departed(w.cluster, 5, NULL));
     world_teardown(&w);
 }
+
+Test(membership, node_that_is_up_without_a_disk_is_not_replaced)
+{
+    const struct command up = {.kind = COMMAND_NODE_UP,
+                               .name = "B",
+                               .node_up = {.node = 2, .levels.max = LEVEL_MAX, .address = "b:1"}};
+    const struct command again = {.kind = COMMAND_NODE_JOIN,
+                                  .name = "B",
+                                  .join = {.levels.max = LEVEL_MAX, .address = "b:1", .disk = "d"}};
+    struct world w;
+
+    world_setup(&w, "A");
+    check_code(world_apply(&w, &up), 0);
+    check_code(world_apply(&w, &again), ERROR_CANT_EVICT_ACTIVE_NODE);
+    world_teardown(&w);
+}
