@@ -128,6 +128,38 @@ void candidates_fence_agents(const struct candidates *c)
     take_each(c, ask(c, "fence.agents", NULL), "name");
 }
 
+/* ------------------------------------------------------------------- registry */
+
+static const struct value *ask_key(const struct candidates *c, const char *key)
+{
+    const struct value *result = NULL;
+    struct call call;
+
+    limit_time(c->cli);
+    call_init(&call, "registry.get", false);
+    call_str(&call, "key", key);
+    sink_bool(call_value(&call, "data"), false);
+    call_true(&call, "stale");
+    return cli_call(c->cli, &call, NULL, &c->cli->arena, &result) == CLI_DONE ? result : NULL;
+}
+
+void candidates_registry_keys(const struct candidates *c)
+{
+    struct arena *a = &c->cli->arena;
+    const char *last = strrchr(c->prefix, '\\'), *name;
+    const char *parent = arena_strndup(a, c->prefix, last != NULL ? (size_t)(last - c->prefix) : 0);
+    const struct value *subkeys = value_get_array(ask_key(c, parent), "subkeys");
+
+    for (uint32_t i = 0; subkeys != NULL && i < subkeys->len; i++)
+        if (value_get_str(&subkeys->items[i], "name", SIZE_MAX, &name))
+            c->take(arena_printf(a, "%s%s%s", parent, last != NULL ? "\\" : "", name), c->data);
+}
+
+void candidates_registry_values(const struct candidates *c, const char *key)
+{
+    take_each(c, value_get_array(ask_key(c, key), "values"), "name");
+}
+
 /* ----------------------------------------------------------------- properties */
 
 /* Offer the properties of a type, except those in `set`. If `set` is NULL, also offer the

@@ -20,6 +20,9 @@ struct candidates {
 void candidates_of_kind(const struct candidates *c, enum word_kind kind);
 void candidates_fence_devices(const struct candidates *c);
 void candidates_fence_agents(const struct candidates *c);
+/* Find the subkeys, as paths, of the key that the prefix names up to its last backslash. */
+void candidates_registry_keys(const struct candidates *c);
+void candidates_registry_values(const struct candidates *c, const char *key);
 /* Find the properties of the object that the command line is about. If the object does not exist
  * yet, find the properties that it will have. */
 void candidates_properties(const struct candidates *c);

@@ -112,6 +112,8 @@ enum option_id {
     OPTION_YES,
     OPTION_LINES,
     OPTION_WATCHDOG,
+    OPTION_DWORD,
+    OPTION_QWORD,
     OPTION_COUNT
 };
 #define OPTION_BIT(id) (UINT64_C(1) << OPTION_##id)
@@ -147,6 +149,9 @@ enum rest_kind {
     REST_SWITCH,    /* on or off. */
     REST_OWNERS,    /* add, remove or set, and NODE, any number; or nothing. */
     REST_STATE,     /* A state to wait for, or nothing. */
+    REST_KEY,       /* A key of the registry, or nothing. */
+    REST_KEY_NAME,  /* A key, and maybe the name of a value. */
+    REST_KEY_VALUE, /* A key, the name of a value, and its text. */
 };
 
 struct command {
@@ -320,6 +325,9 @@ int run_access_remove(struct cli *cli);
 int run_access_revoke(struct cli *cli);
 int run_cluster_secure(struct cli *cli);
 int run_whoami(struct cli *cli);
+int run_registry_get(struct cli *cli);
+int run_registry_set(struct cli *cli);
+int run_registry_delete(struct cli *cli);
 int run_type_list(struct cli *cli);
 int run_type_show(struct cli *cli);
 int run_events(struct cli *cli);

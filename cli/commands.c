@@ -91,6 +91,8 @@ const struct option_spec option_specs[OPTION_COUNT] = {
     [OPTION_WATCHDOG] = {"watchdog", NULL,
                          "have its watchdog reset it, on purpose, and measure how long that takes",
                          WORD_NONE, false},
+    [OPTION_DWORD] = {"dword", NULL, "VALUE is a number of 32 bits", WORD_NONE, false},
+    [OPTION_QWORD] = {"qword", NULL, "VALUE is a number of 64 bits", WORD_NONE, false},
     [OPTION_AT] = {"at", "INDEX|TIME", "which moment; see below", WORD_NONE, false},
     [OPTION_NAME] = {"name", "NAME", "of this node (default: the host name)", WORD_NONE, false},
     [OPTION_ADDRESS] = {"address", "HOST:PORT",
@@ -241,6 +243,11 @@ static const char secure_notes[] =
     "serves\n"
     "only the nodes and users that it lists, and root on a node. Services keep running.\n"
     "  holdfast cluster secure --check\n";
+
+static const char registry_notes[] = "KEY is a path with backslashes, in quotes for the shell; '' "
+                                     "is the root. Whoever may read the\n"
+                                     "cluster can read the registry: it is no place for secrets.\n"
+                                     "  holdfast registry set 'Backup\\Jobs' Keep 14 --dword\n";
 
 static const char follow_notes[] =
     "With --follow and --json each event is one line of JSON. --since takes a time like `replay`.\n"
@@ -413,6 +420,13 @@ const struct command commands[] = {
      OPTION_BIT(TOKEN_FILE) | OPTION_BIT(FOLDER), 0, login_notes, run_login},
     {"logout", NULL, "remove a login's key from this machine", WORD_NONE, REST_NEW_NAME, 0, 0, NULL,
      run_logout},
+
+    {"registry", "get", "subkeys and values of a key of the cluster registry", WORD_NONE, REST_KEY,
+     OPTION_BIT(STALE), 0, registry_notes, run_registry_get},
+    {"registry", "set", "store a text or a number, and create its key", WORD_NONE, REST_KEY_VALUE,
+     OPTION_BIT(DWORD) | OPTION_BIT(QWORD), 0, registry_notes, run_registry_set},
+    {"registry", "delete", "remove a value, or a key with all below it", WORD_NONE, REST_KEY_NAME,
+     0, 0, registry_notes, run_registry_delete},
 
     {"type", "list", "the kinds of resources", WORD_NONE, REST_NONE, 0, 0, NULL, run_type_list},
     {"type", "show", "one kind of resource and its properties", WORD_TYPE, REST_NONE, 0, 0, NULL,

@@ -128,6 +128,17 @@ static void offer_properties(struct completion *c)
         candidates_properties(&of);
 }
 
+/* Offer keys, and after a key the names of its values. */
+static void offer_registry(struct completion *c)
+{
+    const struct candidates of = candidates_for(c);
+
+    if (c->reachable && c->cli->rest_count == 0)
+        candidates_registry_keys(&of);
+    else if (c->reachable && c->cli->rest_count == 1 && c->cli->command->rest != REST_KEY)
+        candidates_registry_values(&of, c->cli->rest[0]);
+}
+
 /* Offer words for what follows the first operand. */
 static void offer_rest(struct completion *c)
 {
@@ -161,6 +172,11 @@ static void offer_rest(struct completion *c)
     case REST_STATE:
         for (unsigned i = 0; cli->rest_count == 0 && wait_states(cli)[i] != NULL; i++)
             offer(c, wait_states(cli)[i]);
+        break;
+    case REST_KEY:
+    case REST_KEY_NAME:
+    case REST_KEY_VALUE:
+        offer_registry(c);
         break;
     case REST_ADDRESSES:
     case REST_TOKEN:

@@ -85,6 +85,8 @@ static const char *advice_if_refused(struct cli *cli, const struct call_outcome 
         if (c->verb == NULL || (strcmp(c->noun, "resource") == 0 && c->rest == REST_SETTINGS))
             return NULL;
         return arena_printf(a, "holdfast %s %s --help", c->noun, c->verb);
+    case ERROR_NOT_ENOUGH_QUOTA: /* The general advice is about resources. */
+        return strcmp(c->noun, "registry") == 0 ? "" : NULL;
     case ERROR_ACCESS_DENIED:
         /* The general advice is to be root. That helps only on a Unix socket. */
         return cli->addresses.items[0].is_unix ? NULL : "";

@@ -58,6 +58,12 @@ static const char *rest_text(enum rest_kind kind)
         return " [STATE]";
     case REST_OWNERS:
         return " [add|remove|set NODE...]";
+    case REST_KEY:
+        return " [KEY]";
+    case REST_KEY_NAME:
+        return " KEY [NAME]";
+    case REST_KEY_VALUE:
+        return " KEY NAME VALUE";
     case REST_NONE:
         break;
     }

@@ -18,6 +18,7 @@
 #include "groupmgr/state/event.h"
 #include "groupmgr/state/record.h"
 #include "groupmgr/state/refuse.h"
+#include "groupmgr/state/registry_store.h"
 #include "groupmgr/state/session.h"
 
 /* ------------------------------------------------------------------ apply */
@@ -130,6 +131,7 @@ static command_handler *const handlers[COMMAND_KIND_END] = {
     [COMMAND_USER_JOIN] = apply_user_join,
     [COMMAND_NODE_KEYS] = apply_node_keys,
     [COMMAND_CLUSTER_SECURE] = apply_cluster_secure,
+    [COMMAND_REGISTRY_WRITE] = apply_registry_write,
 };
 
 /* Settle groups in the order in which they were touched. Settling touches the group itself again
@@ -228,6 +230,7 @@ void cluster_apply(struct cluster *c, uint64_t stamp_ms, const struct command *c
 
     events_absorb(&c->events);
     authorships_sweep(c);
+    registry_begin_command(c);
     c->index++;
     c->queue_runs = 0;
     c->command = COMMAND_TICK;
@@ -243,6 +246,7 @@ void cluster_apply(struct cluster *c, uint64_t stamp_ms, const struct command *c
         dispatch(c, cmd, ret);
     else
         dispatch_once(c, cmd, ret);
+    registry_end_command(c);
     agenda_keep_up(c);
     if (cmd->kind == COMMAND_PULSE)
         digests_catch_up(c);

@@ -18,6 +18,7 @@
 #include "groupmgr/state/level.h"
 #include "groupmgr/state/node_types.h"
 #include "groupmgr/state/predicates.h"
+#include "groupmgr/state/registry_store.h"
 #include "groupmgr/state/transition.h"
 #include "groupmgr/state/type_descriptions.h"
 #include "groupmgr/state/waiting.h"
@@ -436,6 +437,8 @@ const char *cluster_fault(const struct cluster *c)
         fault = descriptions_fault(c);
     if (fault == NULL)
         fault = access_fault(c);
+    if (fault == NULL)
+        fault = registry_fault(c);
     if (fault != NULL)
         return fault;
     MUST(c->epoch > 0);

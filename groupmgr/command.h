@@ -5,6 +5,7 @@
 #include "base/value.h"
 #include "groupmgr/access.h"
 #include "groupmgr/objects.h"
+#include "groupmgr/registry.h"
 
 /* ------------------------------------------------------------------- flags
  * Numbers are those of the Ex calls of the Windows API. */
@@ -322,6 +323,10 @@ struct command {
         struct {         /* CLUSTER_SECURE. */
             uint32_t on; /* 1 secure, 0 open again. */
         } secure;
+
+        struct { /* REGISTRY_WRITE. */
+            struct registry_steps steps;
+        } registry;
 
         struct { /* FENCE_LEVEL. */
             uint32_t level;

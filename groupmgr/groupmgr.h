@@ -23,6 +23,7 @@
 #include "groupmgr/fence_devices.h"
 #include "groupmgr/objects.h"
 #include "groupmgr/properties.h"
+#include "groupmgr/registry.h"
 
 /* The functional levels that this build knows; see level.h. 1: all that there was before levels.
  * 2: TerminateBudget, SelfFencing, and what renewals say of a node's log (RENEWAL_FLAGS_LEVEL).

@@ -296,6 +296,7 @@ enum command_kind {
     COMMAND_USER_JOIN,
     COMMAND_NODE_KEYS,
     COMMAND_CLUSTER_SECURE,
+    COMMAND_REGISTRY_WRITE, /* Needs REGISTRY_LEVEL. */
     COMMAND_KIND_END
 };
 const char *command_kind_name(enum command_kind k); /* "group-offline" */

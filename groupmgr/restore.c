@@ -10,6 +10,7 @@
 #include "groupmgr/state/fields.h"
 #include "groupmgr/state/node_types.h"
 #include "groupmgr/state/record.h"
+#include "groupmgr/state/registry_store.h"
 #include "groupmgr/state/restore_group.h"
 #include "groupmgr/state/restore_node.h"
 #include "groupmgr/state/session.h"
@@ -142,8 +143,8 @@ static bool cluster_read_all(struct cluster *c, const struct value *v)
         !items_read(c, &r, "nodes", node_read) || !items_read(c, &r, "groups", group_read) ||
         !items_read(c, &r, "resources", resource_read) ||
         !type_sets_read(c, &r, value_get_array(v, "nodes")) || !descriptions_read(c, &r) ||
-        !access_read(c, &r) || !items_read(c, &r, "sessions", session_read) ||
-        !items_read(c, &r, "events", event_read))
+        !access_read(c, &r) || !registry_read(c, &r) ||
+        !items_read(c, &r, "sessions", session_read) || !items_read(c, &r, "events", event_read))
         return false;
     accounts_make(c);
     again = r;

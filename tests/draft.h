@@ -24,6 +24,7 @@ struct draft {
     const char *address, *disk;
     struct renewal_list renewals;
     struct report_list reports;
+    struct registry_steps steps;
     struct author author;
     uint32_t key, next_key, token; /* Small numbers stand for them; 0: none. */
     uint32_t valid_s;
@@ -209,6 +210,9 @@ static inline void draft_take_cluster(const struct draft *d, struct command *cmd
         cmd->recover.highest_id = d->by;
         cmd->recover.epoch = d->epoch;
         cmd->recover.disk = d->disk;
+        break;
+    case COMMAND_REGISTRY_WRITE:
+        cmd->registry.steps = d->steps;
         break;
     case COMMAND_FENCE_LEVEL:
         cmd->fence_level.level = d->level;

@@ -54,6 +54,8 @@ command_handler apply_resource_add_owner, apply_resource_remove_owner;
 command_handler apply_cluster_level;
 /* recover.c */
 command_handler apply_cluster_recover;
+/* registry_write.c */
+command_handler apply_registry_write;
 /* regroup.c */
 command_handler apply_resource_move;
 /* rename.c */

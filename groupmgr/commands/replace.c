@@ -11,6 +11,7 @@
 #include "groupmgr/state/predicates.h"
 #include "groupmgr/state/refuse.h"
 #include "groupmgr/state/refused_nodes.h"
+#include "groupmgr/state/registry_store.h"
 #include "groupmgr/state/transition.h"
 #include "groupmgr/state/tried_nodes.h"
 #include "groupmgr/state/waiting.h"
@@ -145,6 +146,7 @@ void node_replace(struct cluster *c, struct node_record *n, uint32_t next)
     assert(next > c->node_id_max && !node_is_up(n) && !node_is_being_fenced(n));
     refusals_forget(c, n); /* An empty node may host what the old one refused. */
     node_types_set(c, n, NULL);
+    registry_renumber_node(c, old, next);
     DL_FOREACH(c->groups, g) group_unindex(c, g);
     timer_set(c, &n->quarantine, 0);
     while (c->nodes[at] != n)

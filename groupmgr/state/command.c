@@ -5,6 +5,7 @@
 #include "groupmgr/state/author.h"
 #include "groupmgr/state/fields.h"
 #include "groupmgr/state/record.h"
+#include "groupmgr/state/registry_store.h"
 
 enum { COMMAND_VERSION = 1 };
 
@@ -22,6 +23,7 @@ enum form {
     NAMES,
     RENEWALS,
     REPORTS,
+    STEPS,
     KEY,
     INVITATION,
     SECRETS
@@ -39,7 +41,7 @@ struct field {
     _Generic(((struct command *)0)->member, uint32_t: NUMBER32, uint64_t: NUMBER64, bool: TRUTH, \
              const char *: TEXT, struct instructions: BYTES, struct property_list: PROPERTIES,   \
              struct blob: BLOB, struct key_id: KEY, struct invitation_id: INVITATION,            \
-             struct invitation_secrets: SECRETS,                                                 \
+             struct invitation_secrets: SECRETS, struct registry_steps: STEPS,                   \
              struct name_list: NAMES, struct renewal_list: RENEWALS, struct report_list: REPORTS)
 #define FIELD(key, member) {key, FORM_OF(member), offsetof(struct command, member)}
 #define CAUSE_FIELD(key, member) {key, CAUSE, offsetof(struct command, member)}
@@ -157,6 +159,8 @@ static const struct field *const fields_of[COMMAND_KIND_END] = {
         FIELD("next_key", node_keys.keys[1]), FIELD("only_if", node_keys.only_if),
         FIELD("was_key", node_keys.were[0]), FIELD("was_next_key", node_keys.were[1])),
     [COMMAND_CLUSTER_SECURE] = FIELDS(FIELD("flags", secure.on)),
+
+    [COMMAND_REGISTRY_WRITE] = FIELDS(FIELD("steps", registry.steps)),
 };
 /* clang-format on */
 
@@ -215,6 +219,7 @@ static void member_write(struct field_writer *w, const struct field *f, const vo
     const struct property_list *properties = member;
     const struct renewal_list *renewals = member;
     const struct report_list *reports = member;
+    const struct registry_steps *steps = member;
     const struct instructions *bytes = member;
     const struct blob *blob = member;
 
@@ -257,6 +262,10 @@ static void member_write(struct field_writer *w, const struct field *f, const vo
     case REPORTS:
         maps_write(w, f->key, reports->items, reports->count, sizeof *reports->items,
                    report_fields);
+        break;
+    case STEPS:
+        maps_write(w, f->key, steps->items, steps->count, sizeof *steps->items,
+                   registry_step_fields);
         break;
     }
 }
@@ -399,6 +408,8 @@ static bool member_read(struct field_reader *r, const struct field *f, struct ar
         return renewals_read(r, f->key, a, member);
     case REPORTS:
         return reports_read(r, f->key, a, member);
+    case STEPS:
+        return registry_steps_read(r, f->key, a, member);
     }
     return false;
 }

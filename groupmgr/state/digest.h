@@ -10,6 +10,16 @@
 
 #include "groupmgr/state/record.h"
 
+/* Mix `x` so that every bit of it reaches every bit of the result: the finisher of MurmurHash3. */
+static inline uint64_t digest_mix(uint64_t x)
+{
+    x ^= x >> 33;
+    x *= 0xff51afd7ed558ccdu;
+    x ^= x >> 33;
+    x *= 0xc4ceb9fe1a85ec53u;
+    return x ^ (x >> 33);
+}
+
 /* Note that the object has changed, or is new. */
 void digest_touch(struct cluster *c, struct tracked *t);
 /* Remove an object from the digest before the object is deleted. */

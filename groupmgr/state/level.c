@@ -46,23 +46,29 @@ static bool properties_of(enum command_kind kind, enum object_kind *ret)
     }
 }
 
+/* Refuse unless `level` is in force. `what` ends with its verb: "the registry needs". */
+static uint32_t level_need(const struct cluster *c, uint32_t level, const char *what,
+                           struct reply *reply)
+{
+    if (c->level >= level)
+        return 0;
+    return refuse(reply, ERROR_CLUSTER_INCOMPATIBLE_VERSIONS,
+                  "%s functional level %u: `holdfast cluster update-level` once all nodes are "
+                  "upgraded",
+                  what, level);
+}
+
 uint32_t cluster_level_check(const struct cluster *c, const struct command *cmd,
                              struct reply *reply)
 {
     enum object_kind object;
 
-    if ((cmd->kind == COMMAND_GROUP_RENAME || cmd->kind == COMMAND_RESOURCE_RENAME) &&
-        c->level < RENAME_LEVEL)
-        return refuse(
-            reply, ERROR_CLUSTER_INCOMPATIBLE_VERSIONS,
-            "another name needs functional level %u: `holdfast cluster update-level` once "
-            "all nodes are upgraded",
-            (unsigned)RENAME_LEVEL);
-    if (command_is_of_access(cmd->kind) && c->level < ACCESS_LEVEL)
-        return refuse(reply, ERROR_CLUSTER_INCOMPATIBLE_VERSIONS,
-                      "keys and rights need functional level %u: `holdfast cluster update-level` "
-                      "once all nodes are upgraded",
-                      (unsigned)ACCESS_LEVEL);
+    if (cmd->kind == COMMAND_GROUP_RENAME || cmd->kind == COMMAND_RESOURCE_RENAME)
+        return level_need(c, RENAME_LEVEL, "another name needs", reply);
+    if (command_is_of_access(cmd->kind))
+        return level_need(c, ACCESS_LEVEL, "keys and rights need", reply);
+    if (cmd->kind == COMMAND_REGISTRY_WRITE)
+        return level_need(c, REGISTRY_LEVEL, "the registry needs", reply);
     if (!properties_of(cmd->kind, &object))
         return 0;
     for (unsigned i = 0; i < cmd->settings.properties.count; i++) {

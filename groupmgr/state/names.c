@@ -272,6 +272,7 @@ const char *command_kind_name(enum command_kind k)
         [COMMAND_USER_JOIN] = "user-join",
         [COMMAND_NODE_KEYS] = "node-keys",
         [COMMAND_CLUSTER_SECURE] = "cluster-secure",
+        [COMMAND_REGISTRY_WRITE] = "registry-write",
     };
     return NAME_IN(names, k);
 }

@@ -11,6 +11,7 @@
 #include "groupmgr/state/node_types.h"
 #include "groupmgr/state/property.h"
 #include "groupmgr/state/refused_nodes.h"
+#include "groupmgr/state/registry_store.h"
 #include "groupmgr/state/session.h"
 #include "groupmgr/state/transition.h"
 
@@ -100,6 +101,7 @@ void node_remove(struct cluster *c, struct node_record *n)
 
     assert(n->group_count == 0 && n->preferring.count == 0 && n->drained.count == 0);
     account_forget_node(c, n);
+    registry_forget(c, OBJECT_NODE, n->node.id);
     timer_set(c, &n->quarantine, 0);
     digest_forget(c, &n->tracked);
     while (c->nodes[at] != n)
@@ -340,6 +342,7 @@ void group_remove(struct cluster *c, struct group_record *g)
     timer_set(c, &g->start, 0);
     timer_set(c, &g->failback, 0);
     account_forget_group(c, g);
+    registry_forget(c, OBJECT_GROUP, g->group.id);
     group_unbook(g);
     digest_forget(c, &g->tracked);
     reread_forget_group(c, g);
@@ -470,6 +473,7 @@ void resource_remove(struct cluster *c, struct resource_record *r)
     timer_set(c, &r->restart, 0);
     timer_set(c, &r->retry, 0);
     refusals_clear(c, r);
+    registry_forget(c, OBJECT_RESOURCE, r->resource.id);
     digest_forget(c, &r->tracked);
     agenda_note_group(c, group_record(g));
     HASH_DELETE(by_id, c->resources_by_id, r);

@@ -166,6 +166,17 @@ struct access_lists {
     bool digested; /* `digest` is up to date. */
 };
 
+/* The cluster registry: registry_store.h. */
+struct registry {
+    struct key_record *root;
+    uint64_t number; /* cluster_registry_number(). */
+    /* What the last command has changed. Not a part of the state. */
+    struct registry_step *changes;
+    unsigned change_count, change_size;
+    struct arena words; /* The names and data of `changes`. */
+    bool renumbered;    /* The key of a node has got another name. */
+};
+
 struct cluster {
     char *name;
     uint64_t index;
@@ -207,6 +218,8 @@ struct cluster {
 
     struct description *descriptions; /* type_descriptions.h; the oldest first. */
     uint64_t descriptions_digest;
+
+    struct registry registry;
 
     struct access_lists access;
     const struct authorship *by; /* Of the command being applied; NULL between commands. */

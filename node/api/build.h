@@ -64,6 +64,7 @@ uint32_t build_secure(struct building *b); /* secure.c */
 
 uint32_t build_invitation_create(struct building *b); /* invitation.c */
 uint32_t build_invitation_revoke(struct building *b);
+uint32_t build_registry_write(struct building *b); /* registry.c */
 
 /* build_type.c: check and complete the properties in b->cmd by the resource's type. The first is
  * for a new resource of type `name`, the second for a resource that exists. */

@@ -80,7 +80,8 @@ static void change_answer(uint32_t code, const struct reply *reply, void *data)
         rpc_reply_error(p->request, code,
                         reply != NULL && reply->detail[0] != '\0' ? reply->detail : NULL);
     } else if (!is_success(reply->code)) {
-        if (reply->code == ERROR_ACCESS_DENIED)
+        /* A step of registry.write has this code for a key that cannot be deleted. */
+        if (reply->code == ERROR_ACCESS_DENIED && strncmp(reply->detail, "step ", 5) != 0)
             journal_refusal(p, reply->detail);
         rpc_reply_error(p->request, reply->code, reply->detail[0] != '\0' ? reply->detail : NULL);
     } else {

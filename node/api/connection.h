@@ -22,6 +22,8 @@ struct connection {
     bool follows;         /* The client has called events.follow. */
     bool with_candidates; /* Placement events are sent with their candidates. */
     uint64_t last_event;  /* Events up to this number are not sent, or not again. */
+    bool with_registry;   /* The follower gets the changes of the registry, */
+    uint64_t last_change; /* and has been told of those up to this number. */
     bool admitted;        /* A call that needs read or full access has been served. */
     struct seen_hint sighting;
     struct dismissal dismissal;

@@ -2,7 +2,10 @@
  *
  * Invariant: a follower gets events in the order of their numbers, and each at most once. It misses
  * only events that this node no longer keeps, and then sees a gap in the numbers. Numbers are part
- * of the replicated state, so a follower can go on at any node. */
+ * of the replicated state, so a follower can go on at any node.
+ *
+ * Changes of the registry have numbers of their own, and are not kept. A follower that asks for
+ * them gets each one as it is applied, or is told that it has missed some. */
 #include <utlist.h>
 
 #include "base/log.h"
@@ -11,6 +14,7 @@
 #include "node/api/handlers.h"
 #include "node/api/limits.h"
 #include "node/api/private.h"
+#include "node/api/registry.h"
 #include "node/api/rights.h"
 #include "node/api/table.h"
 #include "node/replica.h"
@@ -77,10 +81,13 @@ void serve_follow(const struct request *r)
         since = 0;
     value_get_uint(r->params, "since", &since);
     c->with_candidates = value_is_true(r->params, "candidates");
+    c->with_registry = value_is_true(r->params, "registry");
+    c->last_change = cluster_registry_number(cluster);
     msgpack_sink_init(&m, &result);
-    sink_map(&m.sink, 2);
+    sink_map(&m.sink, 3);
     sink_kv_uint(&m.sink, "number", newest);
     sink_kv_uint(&m.sink, "epoch", cluster_epoch(cluster));
+    sink_kv_uint(&m.sink, "registry_number", c->last_change);
     rpc_reply(r->rpc, &result);
     bytes_release(&result);
     c->last_event = after;
@@ -109,11 +116,32 @@ static bool drop_if_behind(struct connection *c)
     return true;
 }
 
+/* Tell the followers of the registry that it has reached its present number by `changes`. */
+static void send_changes(struct api *a, const struct registry_steps *changes)
+{
+    uint64_t number = cluster_registry_number(replica_cluster(a->config.replica));
+    struct bytes params = BYTES_INIT; /* Encoded once for all followers. */
+    struct msgpack_sink m;
+
+    msgpack_sink_init(&m, &params);
+    for (struct connection *c = a->followers, *next; c != NULL; c = next) {
+        next = c->next_follower;
+        if (!c->with_registry || c->last_change == number || drop_if_behind(c))
+            continue;
+        if (params.len == 0)
+            view_registry_changes(number, changes, &m.sink);
+        c->last_change = number;
+        rpc_notify(c->rpc, "registry", &params);
+    }
+    bytes_release(&params);
+}
+
 void api_on_command(struct api *a)
 {
     const struct cluster *cluster = replica_cluster(a->config.replica);
     unsigned count = cluster_change_count(cluster);
     uint64_t first_number = cluster_event_total(cluster) - count + 1;
+    struct registry_steps changes;
 
     if (a->closing || a->consensus == NULL)
         return;
@@ -133,6 +161,8 @@ void api_on_command(struct api *a)
         bytes_release(&params[0]);
         bytes_release(&params[1]);
     }
+    if (cluster_registry_changes(cluster, &changes))
+        send_changes(a, &changes);
 }
 
 /* A snapshot has taken the place of commands, whose events the followers have not had. */
@@ -146,4 +176,5 @@ void api_on_restored(struct api *a)
         if (!drop_if_behind(c))
             send_kept(c, 0);
     }
+    send_changes(a, &(struct registry_steps){0});
 }

@@ -29,6 +29,9 @@ void serve_identity(const struct request *r);    /* identity.c */
 void serve_access_list(const struct request *r); /* access.c */
 void serve_secure(const struct request *r);      /* secure.c */
 
+void serve_registry_get(const struct request *r); /* registry.c */
+void serve_registry_read(const struct request *r);
+
 /* serve_follow() and serve_raft() need the connection itself (connection.h). */
 void serve_follow(const struct request *r); /* follow.c: events are sent on it. */
 void serve_raft(const struct request *r);   /* server.c: raft takes it over. */

@@ -144,10 +144,15 @@ static const struct method methods[] = {
     CALL("type.list", READ, READS, ANSWER_BY(query_here, types), UNUSED_ONE("name")),
     CALL("type.get", READ, READS, SERVE(type), NAME),
 
+    CALL("registry.get", READ, READS, SERVE(registry_get), NEEDS(TEXT, "key"), BOOL("data")),
+    CALL("registry.read", READ, READS, SERVE(registry_read), NEEDS(LIST, "reads")),
+    CALL("registry.write", FULL, CHANGES, BUILD(REGISTRY_WRITE, registry_write),
+         NEEDS(LIST, "steps")),
+
     CALL("events.list", READ, READS, ANSWER(events), INTEGER("since"), INTEGER("limit"),
          BOOL("candidates")),
     CALL("events.follow", READ, READS, SERVE(follow), INTEGER("since"), INTEGER("after"),
-         BOOL("candidates")),
+         BOOL("candidates"), BOOL("registry")),
 
     CALL("why.get", READ, READS, ANSWER(why), NAME, TEXT("kind")),
 

@@ -20,9 +20,14 @@ static void busy_world(struct world *w)
                               .client = 8,
                               .seq = 1,
                               .operate.instructions = {list, sizeof list}};
+    const struct registry_step steps[] = {{REGISTRY_SET, "Nodes\\2", "v", 3, list, sizeof list},
+                                          {REGISTRY_SET, "Nodes\\2", "", 0, NULL, 0},
+                                          {REGISTRY_CREATE_KEY, "db", NULL, 0, NULL, 0}};
+    struct command write = {.kind = COMMAND_REGISTRY_WRITE, .registry.steps = {steps, 3}};
 
     world_setup(w, "A B C; db prefers A C: disk app>disk; web: page; empty");
     check_code(world_apply(w, &set), 0);
+    check_code(world_apply(w, &write), 0);
     world_do(w, "set web Description pages");
     world_do(w, "online db");
     world_do(w, "online web");

@@ -13,6 +13,11 @@ uint64_t roll(struct dice *d, uint64_t sides)
     return d->state * 2685821657736338717u % sides;
 }
 
+static unsigned roll_below(void *dice, unsigned count)
+{
+    return (unsigned)roll(dice, count);
+}
+
 static const char *pick(struct dice *d, const char *const *names, unsigned count)
 {
     return names[roll(d, count)];
@@ -349,7 +354,7 @@ static void throw_fencing(const struct cluster *c, struct dice *d, struct throw 
 
 void throw_any(const struct cluster *c, struct dice *d, struct throw *t)
 {
-    uint64_t what = roll(d, 24);
+    uint64_t what = roll(d, 26);
 
     memset(t, 0, sizeof *t);
     if (what == 0)
@@ -372,6 +377,8 @@ void throw_any(const struct cluster *c, struct dice *d, struct throw *t)
         throw_fencing(c, d, t);
     else if (what == 23)
         throw_types(c, d, t);
+    else if (what >= 24)
+        draft_any_steps(&(struct chooser){roll_below, d}, c, &t->steps, &t->draft);
     else
         throw_call(d, t);
     if (t->draft.kind == COMMAND_RESOURCE_CREATE || t->draft.kind == COMMAND_RESOURCE_SET ||
@@ -380,11 +387,6 @@ void throw_any(const struct cluster *c, struct dice *d, struct throw *t)
     t->cmd = draft_command(&t->draft);
     if (t->cmd.kind == COMMAND_RESOURCE_CREATE || t->cmd.kind == COMMAND_RESOURCE_SET)
         t->cmd.settings.described = (struct blob){t->instructions, roll(d, 3)};
-}
-
-static unsigned roll_below(void *dice, unsigned count)
-{
-    return (unsigned)roll(dice, count);
 }
 
 void throw_with_access(const struct cluster *c, struct dice *d, struct throw *t)

@@ -3,7 +3,7 @@
 #define HOLDFAST_TESTS_GROUPMGR_THROW_H
 
 #include "groupmgr/groupmgr.h"
-#include "tests/draft.h"
+#include "tests/draft_registry.h"
 
 struct dice {
     uint64_t state;
@@ -23,6 +23,7 @@ struct throw
     struct report reports[6];
     uint8_t instructions[8];
     char expression[256];
+    struct draft_steps steps;
 };
 
 /* The nodes have the ids 1 to 4 and the names A to D. */

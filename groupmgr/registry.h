@@ -1,0 +1,93 @@
+/* The cluster registry: a small replicated tree of keys and values (docs/registry.md). Included by
+ * groupmgr.h.
+ *
+ * A key is named by a path with backslashes; "" is the root, which always exists. Names compare
+ * without case (ASCII) and keep their spelling. The store does not interpret types or data. */
+#ifndef HOLDFAST_GROUPMGR_REGISTRY_H
+#define HOLDFAST_GROUPMGR_REGISTRY_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+struct cluster;
+
+enum {
+    REGISTRY_LEVEL = 3,
+    REGISTRY_DEPTH_MAX = 32, /* Names in a path. */
+    REGISTRY_PATH_BYTES_MAX = 2048,
+    REGISTRY_VALUE_BYTES_MAX = 256 << 10,
+    REGISTRY_ENTRIES_MAX = 65536,  /* Keys and values, without the root. */
+    REGISTRY_BYTES_MAX = 16 << 20, /* All names and all data. */
+    REGISTRY_STEPS_MAX = 1024,     /* Of one command. */
+    REGISTRY_CHANGES_MAX = 2048,   /* Of one command: a step may create many parents. */
+    /* ERROR_KEY_DELETED: the key belongs to an object that does not exist. */
+    REGISTRY_NO_SUCH_OBJECT = 1018,
+};
+
+/* What a step does. Logs contain these numbers. */
+enum registry_verb {
+    REGISTRY_CREATE_KEY = 1,
+    REGISTRY_DELETE_KEY,
+    REGISTRY_DELETE_EMPTY_KEY,
+    REGISTRY_SET,
+    REGISTRY_DELETE,
+    /* Conditions. The last four fail if there is no such value. */
+    REGISTRY_KEY_EXISTS,
+    REGISTRY_KEY_ABSENT,
+    REGISTRY_EXISTS,
+    REGISTRY_ABSENT,
+    REGISTRY_EQUAL,
+    REGISTRY_UNEQUAL,
+    REGISTRY_GREATER,
+    REGISTRY_LESS,
+    REGISTRY_VERB_END
+};
+const char *registry_verb_name(enum registry_verb verb); /* "create-key" */
+
+/* A step of a command, or a change that a command has made. */
+struct registry_step {
+    enum registry_verb verb;
+    const char *key;   /* NULL: the root. */
+    const char *value; /* Name of a value; NULL: "". */
+    uint32_t type;
+    const uint8_t *data;
+    size_t len;
+};
+
+struct registry_steps {
+    const struct registry_step *items;
+    unsigned count;
+};
+
+struct registry_value {
+    const char *name;
+    uint32_t type;
+    const uint8_t *data;
+    size_t len;
+};
+
+struct registry_key {
+    const char *name;
+    uint64_t written_ms; /* When it was created, or a value or subkey was last set or deleted. */
+    struct registry_key **subkeys; /* Ascending by name_compare(), like `values`. */
+    struct registry_value **values;
+    unsigned subkey_count, value_count;
+};
+
+/* Get what is wrong with the path of a key; NULL if it is valid. */
+const char *registry_path_fault(const char *path);
+/* Look-ups; NULL if there is none. `key` may be NULL. */
+const struct registry_key *cluster_registry_key(const struct cluster *c, const char *path);
+const struct registry_value *registry_key_value(const struct registry_key *key, const char *name);
+/* Get the path of `key` as it is spelled in the store. The caller frees it. */
+char *registry_key_path(const struct registry_key *key);
+
+/* Get how many commands have changed the registry. Equal on all nodes. */
+uint64_t cluster_registry_number(const struct cluster *c);
+/* Return whether the last cluster_apply() has changed the registry. *ret gets the changes in order,
+ * with names as they are stored: REGISTRY_CREATE_KEY, _DELETE_KEY, _SET and _DELETE. It has no
+ * items if the change has no such list: the key of a replaced node has got the node's new id. */
+bool cluster_registry_changes(const struct cluster *c, struct registry_steps *ret);
+
+#endif
