@@ -56,6 +56,9 @@ enum node_up_flags { NODE_UP_WITNESS = 0x1 }; /* A witness votes and owns no gro
 /* A flag of NODE_JOIN, beside those of NODE_UP, since ACCESS_LEVEL. A member of this name that is
  * down gives up its data folder in the same command, as by NODE_EVICT_REPLACE. */
 enum node_join_flags { NODE_JOIN_REPLACE = 0x2 };
+/* What GROUP_SET and RESOURCE_SET do to the wanted state: see persistent.h. */
+enum persistent_change { PERSISTENT_KEEP, PERSISTENT_OFFLINE, PERSISTENT_ONLINE };
+enum { PERSISTENT_LEVEL = 3 };
 enum fence_action {
     FENCE_AS_CONFIGURED = 0,
     FENCE_TURN_OFF = 1,
@@ -185,6 +188,7 @@ struct command {
             /* RESOURCE_CREATE, RESOURCE_SET, since TYPES_LEVEL: a description of the resource's
              * type, for the state to keep. */
             struct blob described;
+            uint32_t persistent; /* GROUP_SET, RESOURCE_SET: enum persistent_change. */
         } settings;
         struct { /* GROUP_ONLINE, _OFFLINE, _MOVE, _CANCEL, RESOURCE_ONLINE, _OFFLINE, _RESTART. */
             const char *target; /* Node; NULL: placement chooses, or the owner stays. */

@@ -18,6 +18,7 @@ struct draft {
     struct property_list properties;
     struct name_list names; /* Owners or devices. */
     bool has_names;
+    uint32_t persistent; /* enum persistent_change. */
     uint32_t node, by, epoch, ms;
     uint64_t incarnation, node_seq, attempt;
     enum cause cause;
@@ -88,6 +89,7 @@ static inline void draft_take_object(const struct draft *d, struct command *cmd)
         cmd->settings.has_owners = d->has_names;
         cmd->settings.group = d->other;
         cmd->settings.type = d->type;
+        cmd->settings.persistent = d->persistent;
         break;
     case COMMAND_GROUP_ONLINE:
     case COMMAND_GROUP_OFFLINE:

@@ -38,7 +38,7 @@ static inline void draft_any_steps(const struct chooser *c, const struct cluster
         s->value = values[choose(c, 4)];
         s->type = choose(c, 3);
         s->data = (const uint8_t *)"0123456789" + choose(c, 2);
-        s->len = 4 * choose(c, 3);
+        s->len = (size_t)4 * choose(c, 3);
     }
 }
 

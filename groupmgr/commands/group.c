@@ -2,6 +2,7 @@
 #include <stdlib.h>
 
 #include "groupmgr/commands/handlers.h"
+#include "groupmgr/commands/persistent.h"
 #include "groupmgr/rules/failback.h"
 #include "groupmgr/rules/placement.h"
 #include "groupmgr/rules/transfer.h"
@@ -120,8 +121,11 @@ uint32_t apply_group_set(struct cluster *c, const struct command *cmd, struct re
         code = preferred_check(c, &cmd->settings.owners, reply);
     if (code == 0)
         code = commons_check(c, OBJECT_GROUP, &cmd->settings.properties, reply);
+    if (code == 0)
+        code = persistent_check(c, g, cmd, reply);
     if (code != 0)
         return code;
+    persistent_set_group(c, g, cmd);
     group_unindex(c, g);
     if (cmd->settings.has_owners)
         preferred_set(c, &g->group, &cmd->settings.owners);
@@ -130,7 +134,8 @@ uint32_t apply_group_set(struct cluster *c, const struct command *cmd, struct re
     failback_replan(c, g);
     group_configured(c, g);
     /* If the group waits for room, its new priority, preferred owners or needs may let it in. */
-    room_need_less(c, g);
+    if (!persistent_is_all(cmd))
+        room_need_less(c, g);
     group_note(c, g, CAUSE_CONFIGURED, settings_text(c, cmd, &(struct phrase){0}));
     return 0;
 }

@@ -49,6 +49,7 @@ static void deed_apply(const struct deed *d, bool add)
 
 static void deed_do(struct writing *w, struct deed d)
 {
+    assert(d.in != NULL);
     d.written_ms = d.in->key.written_ms;
     d.earlier = w->journal;
     w->journal = memcpy(arena_alloc(&w->arena, sizeof d), &d, sizeof d);

@@ -2,6 +2,7 @@
 #include <stdlib.h>
 
 #include "groupmgr/commands/handlers.h"
+#include "groupmgr/commands/persistent.h"
 #include "groupmgr/commands/possible_owners.h"
 #include "groupmgr/state/in_force.h"
 #include "groupmgr/state/predicates.h"
@@ -119,8 +120,11 @@ uint32_t apply_resource_set(struct cluster *c, const struct command *cmd, struct
         code = resource_properties_check(c, r, &cmd->settings.properties, reply);
     if (code == 0 && cmd->settings.has_owners)
         code = owners_check(c, r, &cmd->settings.owners, reply);
+    if (code == 0)
+        code = persistent_check(c, group_record(r->resource.group), cmd, reply);
     if (code != 0)
         return code;
+    persistent_set_resource(c, r, cmd);
     if (cmd->settings.has_owners)
         owners_set(c, r, &cmd->settings.owners);
     description_keep(c, r->resource.type, cmd->settings.described.data,
@@ -128,8 +132,10 @@ uint32_t apply_resource_set(struct cluster *c, const struct command *cmd, struct
     in_force_keep(c, r, &cmd->settings.properties);
     for_handler = resource_properties_set(c, r, &cmd->settings.properties);
     in_force_settle(c, r);
-    refusals_clear(c, r); /* With new settings, the handler may accept nodes that it refused. */
-    room_need_less(c, group_record(r->resource.group));
+    if (!persistent_is_all(cmd)) {
+        refusals_clear(c, r); /* With new settings, the handler may accept nodes that it refused. */
+        room_need_less(c, group_record(r->resource.group));
+    }
     resource_note_settings(c, r, settings_text(c, cmd, &(struct phrase){0}));
     /* A running handler keeps the settings that it was started with. */
     return for_handler && resource_runs(r) ? ERROR_RESOURCE_PROPERTIES_STORED : 0;

@@ -50,7 +50,8 @@ struct field {
 static const struct field settings[] = {
     FIELD("other", settings.group), FIELD("type", settings.type),
     FIELD("properties", settings.properties), FIELD("names", settings.owners),
-    FIELD("has_names", settings.has_owners), FIELD("described", settings.described), {NULL, 0, 0}};
+    FIELD("has_names", settings.has_owners), FIELD("described", settings.described),
+    FIELD("persistent", settings.persistent), {NULL, 0, 0}};
 static const struct field operate[] = {
     FIELD("other", operate.target), FIELD("flags", operate.flags),
     FIELD("instructions", operate.instructions), {NULL, 0, 0}};

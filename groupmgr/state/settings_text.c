@@ -27,6 +27,9 @@ const char *settings_text(const struct cluster *c, const struct command *cmd, st
         item_append(ret, "preferred owners");
     if (cmd->settings.has_owners && cmd->kind == COMMAND_RESOURCE_SET)
         item_append(ret, "possible owners");
+    if (cmd->settings.persistent != PERSISTENT_KEEP &&
+        (cmd->kind == COMMAND_GROUP_SET || cmd->kind == COMMAND_RESOURCE_SET))
+        item_append(ret, "PersistentState");
     for (unsigned i = 0; i < list->count && item_append(ret, list->items[i].name); i++)
         ;
     return ret->text[0] != '\0' ? ret->text : NULL;

@@ -189,6 +189,14 @@ static uint32_t take_nodes(struct building *b, const char *key)
     return 0;
 }
 
+static void take_persistent(struct building *b)
+{
+    bool online;
+
+    if (value_get_bool(b->params, "persistent", &online))
+        b->cmd.settings.persistent = online ? PERSISTENT_ONLINE : PERSISTENT_OFFLINE;
+}
+
 /* -------------------------------------------------------------------- commands */
 
 uint32_t build_named(struct building *b)
@@ -214,6 +222,7 @@ uint32_t build_group(struct building *b)
 {
     uint32_t code = take_properties(b, OBJECT_GROUP);
 
+    take_persistent(b);
     if (code == 0)
         code = take_nodes(b, "preferred");
     return code != 0 ? code : build_named(b);
@@ -234,6 +243,7 @@ uint32_t build_resource_set(struct building *b)
 {
     uint32_t code = take_properties(b, OBJECT_RESOURCE);
 
+    take_persistent(b);
     if (code == 0)
         code = take_nodes(b, "possible");
     if (code != 0)

@@ -102,7 +102,8 @@ static const struct method methods[] = {
     CALL("group.online", FULL, CHANGES, BUILD(GROUP_ONLINE, placed), NAME, NAMED("node"), HOW),
     CALL("group.offline", FULL, CHANGES, BUILD(GROUP_OFFLINE, operation), OPERATION),
     CALL("group.move", FULL, CHANGES, BUILD(GROUP_MOVE, placed), NAME, NAMED("node"), HOW),
-    CALL("group.set", FULL, CHANGES, BUILD(GROUP_SET, group), NAME, PROPERTIES, TEXTS("preferred")),
+    CALL("group.set", FULL, CHANGES, BUILD(GROUP_SET, group), NAME, PROPERTIES, TEXTS("preferred"),
+         BOOL("persistent")),
     CALL("group.cancel", FULL, CHANGES, BUILD(GROUP_CANCEL, named), NAME),
     CALL("group.rename", FULL, CHANGES, BUILD(GROUP_RENAME, rename), NAME, NEEDS(NAME, "new_name")),
 
@@ -130,7 +131,7 @@ static const struct method methods[] = {
     CALL("resource.maintenance", FULL, CHANGES, BUILD(RESOURCE_MAINTENANCE, maintenance), NAME,
          NEEDS(BOOL, "on")),
     CALL("resource.set", FULL, CHANGES, BUILD_BY(resource_set, RESOURCE_SET, resource_set), NAME,
-         PROPERTIES, TEXTS("possible")),
+         PROPERTIES, TEXTS("possible"), BOOL("persistent")),
     CALL("resource.add_owner", FULL, CHANGES, BUILD(RESOURCE_ADD_OWNER, owner), NAME,
          NEEDS(NAME, "node")),
     CALL("resource.remove_owner", FULL, CHANGES, BUILD(RESOURCE_REMOVE_OWNER, owner), NAME,

@@ -152,7 +152,7 @@ Test(registry, conditions_compare_numbers_as_numbers_and_the_rest_as_bytes)
 /* Get a path of `count` names of `len` bytes. */
 static const char *path_of(struct arena *a, unsigned count, unsigned len)
 {
-    char *path = arena_alloc(a, count * (len + 1));
+    char *path = arena_alloc(a, (size_t)count * (len + 1));
 
     memset(path, 'k', count * (len + 1) - 1);
     for (unsigned i = 1; i < count; i++)

@@ -262,6 +262,7 @@ static void throw_call(struct dice *d, struct throw *t)
     draft->names.items = t->names;
     draft->names.count = (unsigned)roll(d, 3);
     draft->has_names = roll(d, 2) == 0;
+    draft->persistent = roll(d, 2) == 0 ? (uint32_t)roll(d, PERSISTENT_ONLINE + 2) : 0;
     /* Most without one: of a client that is far on already all is refused. */
     draft->client = roll(d, 8) == 0 ? 1 + roll(d, 3) : 0;
     draft->seq = roll(d, 2000);

@@ -320,6 +320,24 @@ static uint32_t do_verb(struct world *w, char *const words[], unsigned count, ui
     return world_apply(w, &cmd);
 }
 
+/* The wanted state alone must start and stop nothing of the group. */
+static uint32_t do_want(struct world *w, const char *name, const char *online)
+{
+    const struct resource *r = cluster_resource_by_name(w->cluster, name);
+    const struct group *g = r != NULL ? r->group : cluster_group_by_name(w->cluster, name);
+    struct command cmd = {.kind = r != NULL ? COMMAND_RESOURCE_SET : COMMAND_GROUP_SET,
+                          .name = name,
+                          .settings.persistent =
+                              online[0] == '1' ? PERSISTENT_ONLINE : PERSISTENT_OFFLINE};
+
+    world_apply(w, &(struct command){.kind = COMMAND_TICK});
+    uint32_t code = world_apply(w, &cmd);
+    for (unsigned i = 0; g != NULL && i < g->resource_count; i++)
+        cr_assert_neq(g->resources[i]->operation, cluster_index(w->cluster), "%s: %s",
+                      g->resources[i]->name, world_story(w));
+    return code;
+}
+
 static unsigned split(char *line, char *words[], unsigned max)
 {
     unsigned count = 0;
@@ -370,6 +388,8 @@ uint32_t world_do(struct world *w, const char *format, ...)
         return do_configure(w, COMMAND_CLUSTER_SET, NULL, words[1], words[2]);
     if (strcmp(words[0], "report") == 0)
         return do_report(w, words[1], words[2]);
+    if (strcmp(words[0], "want") == 0)
+        return do_want(w, words[1], words[2]);
     if (strcmp(words[0], "set") == 0)
         return do_set(w, words[1], words[2], count > 3 ? words[3] : "");
     return do_verb(w, words, count, flags);

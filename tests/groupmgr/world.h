@@ -41,7 +41,7 @@ uint32_t world_apply(struct world *w, const struct command *cmd);
  *   needs R EXPRESSION                                  "needs app [a] or [b]"
  *   cancel G   restart R   regroup R to G
  *   maintain R flags 1|0   allow R N   forbid R N
- *   set O NAME VALUE                                    a group or resource
+ *   set O NAME VALUE   want O 1|0                       a group or resource
  *   up N   down N   stopped N   leaving N               a node
  *   ended N MS                                          the leader of a dead one
  *   pause N [drain] [to M]   resume N   evict N         a node

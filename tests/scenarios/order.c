@@ -194,6 +194,10 @@ void order_parse_rest(struct stage *s, struct words *w, const struct flag *flags
             o->draft.expression = needed(s, w, "an expression");
         else if (o->draft.kind == COMMAND_NODE_PAUSE && words_take(w, "drain"))
             o->draft.drain = true;
+        else if (words_take(w, "wanted"))
+            o->draft.persistent = PERSISTENT_ONLINE;
+        else if (words_take(w, "unwanted"))
+            o->draft.persistent = PERSISTENT_OFFLINE;
         else if (words_take(w, "flags"))
             take_number(s, w, &o->draft.flags);
         else if (words_take(w, "level"))

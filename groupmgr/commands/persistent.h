@@ -1,0 +1,21 @@
+/* Sets the wanted state of a group or resource by itself (PersistentState on Windows), as a part of
+ * GROUP_SET and RESOURCE_SET. Nothing starts or stops because of it now. It counts when the cluster
+ * next decides what to start: after a failure, a move or a cold start. */
+#ifndef HOLDFAST_GROUPMGR_COMMANDS_PERSISTENT_H
+#define HOLDFAST_GROUPMGR_COMMANDS_PERSISTENT_H
+
+#include "groupmgr/state/record.h"
+
+/* Check `cmd->settings.persistent` for `g`, or for a resource of it: 0, or refuses. */
+uint32_t persistent_check(const struct cluster *c, const struct group_record *g,
+                          const struct command *cmd, struct reply *reply);
+/* Return whether the command sets nothing else. Such a command must not make a Failed group look
+ * for another node, as other settings do. */
+bool persistent_is_all(const struct command *cmd);
+/* Set it, if the command gives it. The setting of a group replaces those of its resources, as an
+ * online or offline of the group does. */
+void persistent_set_group(struct cluster *c, struct group_record *g, const struct command *cmd);
+void persistent_set_resource(struct cluster *c, struct resource_record *r,
+                             const struct command *cmd);
+
+#endif
