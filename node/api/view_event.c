@@ -3,7 +3,7 @@
 
 #include "node/api/views_private.h"
 
-enum { EVENT_PAIRS = 15 };
+enum { EVENT_PAIRS = 20 };
 
 void view_authorship(const struct view *v, const char *key, const struct authorship *by,
                      struct sink *s)
@@ -63,6 +63,8 @@ static bool is_unconfirmed(const struct view *v, const struct event *e)
 static void write_event(const struct view *v, const struct event *e, struct sink *s)
 {
     const char *entered = e->from != e->to ? event_state_name(e, e->to) : NULL;
+    const struct resource *r =
+        e->object == OBJECT_RESOURCE ? cluster_resource(v->cluster, e->id) : NULL;
     struct phrase phrase;
 
     sink_kv_uint(s, "index", e->index);
@@ -74,6 +76,11 @@ static void write_event(const struct view *v, const struct event *e, struct sink
     sink_kv_str(s, "node", view_node_name(v, e->node));
     sink_kv_str(s, "from", event_state_name(e, e->from));
     sink_kv_str(s, "to", event_state_name(e, e->to));
+    sink_kv_uint(s, "from_code", e->from);
+    sink_kv_uint(s, "to_code", e->to);
+    sink_kv_str(s, "group", r != NULL ? r->group->name : NULL);
+    sink_kv_uint(s, "group_id", r != NULL ? r->group->id : 0);
+    sink_kv_str(s, "type", r != NULL ? r->type : NULL);
     sink_kv_str(s, "cause", cause_name(e->cause));
     sink_kv_str(s, "cause_text", event_cause_text(v, e, entered, &phrase));
     sink_kv_uint(s, "code", e->code);

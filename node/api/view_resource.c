@@ -128,12 +128,13 @@ static void view_policy(const struct view *v, const struct resource *r, struct s
     view_why_resource_is(v, "why", r, &r->why, resource_state_name(r->state), s);
     view_why_resource_is(v, "verdict", r, &r->verdict, NULL, s);
     sink_kv_uint(s, "restarts", r->restarts);
+    sink_kv_uint(s, "restarts_since_ms", r->restarts_since_ms);
     sink_kv_uint(s, "restart_at_ms", r->restart_at_ms);
     sink_kv_uint(s, "retry_at_ms", r->retry_at_ms);
     view_recovery(v, r, s);
     sink_kv_bool(s, "tells_ready", tells_ready(r));
 }
-enum { POLICY_PAIRS = 13 };
+enum { POLICY_PAIRS = 14 };
 
 static void view_private(const struct type *t, const struct property *p, struct sink *s)
 {
