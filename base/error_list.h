@@ -153,6 +153,7 @@ ERROR_ENTRY(1816, ERROR_NOT_ENOUGH_QUOTA, "the cluster's state is as large as it
             "delete resources that are not needed, or shorten their properties")
 ERROR_ENTRY(1825, RPC_S_SEC_PKG_ERROR, "authentication failed", "")
 ERROR_ENTRY(4306, ERROR_EMPTY, "it is empty", "")
+ERROR_ENTRY(4316, ERROR_RESOURCE_NOT_PRESENT, "there is no such resource", "")
 ERROR_ENTRY(4317, ERROR_INVALID_OPERATION, "the operation is not valid", "")
 #include "base/error_list_cluster.h"
 ERROR_ENTRY(10048, ERROR_ADDRESS_IN_USE, "the address is in use already",

@@ -41,6 +41,7 @@ struct call {
     const uint8_t *instructions; /* Property list, 16-bit layout. */
     size_t instructions_len;
     const struct params *more;
+    unsigned within_ms;       /* Give up sooner than the session does; 0: do not. */
     const char **ret_message; /* Receives the text of a refusal, in the arena of the call. */
 };
 

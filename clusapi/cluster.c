@@ -1,91 +1,31 @@
 /* OpenCluster() and the other calls about a cluster as a whole. */
-#include <stdlib.h>
-#include <string.h>
-#include <unistd.h>
-
-#include "base/error.h"
-#include "base/memory.h"
 #include "clusapi/access.h"
-#include "clusapi/handle.h"
-#include "clusapi/object.h"
+#include "clusapi/listing.h"
+#include "clusapi/locate.h"
 #include "clusapi/session.h"
 #include "clusapi/wide.h"
 
 #include <ClusAPI.h>
 
-#define SOCKET_DEFAULT "/run/holdfast/api.sock"
-enum { PORT_DEFAULT = 7400, WHERE_BYTES_MAX = 4000 };
-
-/* Get the addresses of nodes that `name` lists; if it is NULL, the address of
- * this machine's node, or those of the user's only login. For a login, write *ret_login too. */
-static uint32_t address_find(LPCWSTR name, struct address_list *ret, struct login_choice *ret_login)
-{
-    const char *where = NULL;
-    char *why = NULL;
-    struct arena a = {0};
-    uint32_t code = ERROR_SUCCESS;
-
-    if (name != NULL) {
-        code = wide_to_utf8(name, WHERE_BYTES_MAX, &a, &where);
-    } else {
-        where = secure_getenv("HOLDFAST_SOCKET");
-        if (where == NULL || *where == '\0') {
-            bool has_login =
-                login_is_default(SOCKET_DEFAULT) && login_choose(NULL, ret_login, ret, &why) == 0;
-
-            free(why);
-            why = NULL;
-            if (has_login)
-                return ERROR_SUCCESS;
-            where = SOCKET_DEFAULT;
-        }
-    }
-    if (code == ERROR_SUCCESS && where[0] == '/')
-        where = arena_printf(&a, "unix:%s", where);
-    if (code == ERROR_SUCCESS)
-        code = login_named_in(where) != NULL
-                   ? login_choose(login_named_in(where), ret_login, ret, &why)
-                   : address_list_parse(where, PORT_DEFAULT, ret);
-    free(why);
-    arena_release(&a);
-    return code;
-}
-
-static uint32_t cluster_open(LPCWSTR name, DWORD desired, DWORD *ret_granted, void **ret)
-{
-    struct address_list given;
-    struct login_choice login = {""};
-    struct session *session = NULL;
-
-    uint32_t code = access_check(desired);
-    if (code == ERROR_SUCCESS)
-        code = address_find(name, &given, &login);
-    if (code == ERROR_SUCCESS)
-        code = session_open_with(&login, &given, &session);
-    if (code == ERROR_SUCCESS)
-        code = access_grant(session, desired, ret_granted);
-    if (code == ERROR_SUCCESS) {
-        bool may_change = (*ret_granted & CLUSAPI_CHANGE_ACCESS) != 0;
-
-        *ret = object_handle_new(HANDLE_CLUSTER, &(struct object){.may_change = may_change,
-                                                                  .cluster_may_change = may_change,
-                                                                  .session = session});
-    }
-    session_release(session);
-    return code;
-}
-
 HCLUSTER WINAPI OpenClusterEx(LPCWSTR lpszClusterName, DWORD DesiredAccess, DWORD *GrantedAccess)
 {
+    struct object o = {0};
     void *handle = NULL;
     DWORD granted = 0;
-    uint32_t code = cluster_open(lpszClusterName, DesiredAccess, &granted, &handle);
 
-    if (code != ERROR_SUCCESS)
-        SetLastError(code);
-    else if (GrantedAccess != NULL)
-        *GrantedAccess = granted;
-    return handle;
+    uint32_t code = access_check(DesiredAccess);
+    if (code == ERROR_SUCCESS)
+        code = locate_cluster(lpszClusterName, &o.session);
+    if (code == ERROR_SUCCESS)
+        code = access_grant(o.session, DesiredAccess, &granted);
+    if (code == ERROR_SUCCESS) {
+        o.may_change = o.cluster_may_change = (granted & CLUSAPI_CHANGE_ACCESS) != 0;
+        handle = object_handle_new(HANDLE_CLUSTER, &o);
+        if (GrantedAccess != NULL)
+            *GrantedAccess = granted;
+    }
+    session_release(o.session);
+    return handle_or_error(code, handle);
 }
 
 HCLUSTER WINAPI OpenCluster(LPCWSTR lpszClusterName)
@@ -95,7 +35,8 @@ HCLUSTER WINAPI OpenCluster(LPCWSTR lpszClusterName)
 
 BOOL WINAPI CloseCluster(HCLUSTER hCluster)
 {
-    return object_close(hCluster, HANDLE_CLUSTER);
+    object_close(hCluster, HANDLE_CLUSTER);
+    return TRUE;
 }
 
 /* Fill in the version of Windows whose behaviour this library has. */
@@ -115,8 +56,6 @@ static uint32_t version_fill(LPCLUSTERVERSIONINFO info)
 DWORD WINAPI GetClusterInformation(HCLUSTER hCluster, LPWSTR lpszClusterName,
                                    LPDWORD lpcchClusterName, LPCLUSTERVERSIONINFO lpClusterInfo)
 {
-    static const struct call call = {.method = "cluster.status", .stale = true};
-    const struct value *status = NULL;
     const char *name = "";
     struct arena a = {0};
     uint32_t code = ERROR_INVALID_PARAMETER;
@@ -125,13 +64,11 @@ DWORD WINAPI GetClusterInformation(HCLUSTER hCluster, LPWSTR lpszClusterName,
     if (o == NULL)
         return ERROR_INVALID_HANDLE;
     if (lpcchClusterName != NULL)
-        code = session_call(o->session, &call, &a, &status);
+        code = listing_cluster_name(o->session, &a, &name);
     if (code == ERROR_SUCCESS && lpClusterInfo != NULL)
         code = version_fill(lpClusterInfo);
-    if (code == ERROR_SUCCESS) {
-        value_get_str(status, "name", 255, &name);
+    if (code == ERROR_SUCCESS)
         code = wide_copy_out(name, lpszClusterName, lpcchClusterName);
-    }
     arena_release(&a);
     handled_release(o);
     return code;
@@ -139,25 +76,37 @@ DWORD WINAPI GetClusterInformation(HCLUSTER hCluster, LPWSTR lpszClusterName,
 
 DWORD WINAPI GetNodeClusterState(LPCWSTR lpszNodeName, LPDWORD pdwClusterState)
 {
-    struct address_list nodes = {0};
-    struct login_choice login = {""};
-    struct session *session = NULL;
+    return pdwClusterState != NULL ? locate_node_state(lpszNodeName, pdwClusterState)
+                                   : ERROR_INVALID_PARAMETER;
+}
 
-    if (pdwClusterState == NULL)
-        return ERROR_INVALID_PARAMETER;
-    uint32_t code = address_find(lpszNodeName, &nodes, &login);
-    if (code == ERROR_SUCCESS)
-        code = session_open_with(&login, &nodes, &session);
-    session_release(session);
-    if (code == ERROR_SUCCESS || code == ERROR_ACCESS_DENIED) {
-        *pdwClusterState = ClusterStateRunning; /* A node that denies access is running. */
-        return ERROR_SUCCESS;
-    }
-    /* If a node on another machine does not answer, the node or the network may be down: return the
-     * error. If a socket on this machine does not answer, the node is down. */
-    if (lpszNodeName != NULL && !nodes.items[0].is_unix)
+DWORD WINAPI GetClusterQuorumResource(HCLUSTER hCluster, LPWSTR lpszResourceName,
+                                      LPDWORD lpcchResourceName, LPWSTR lpszDeviceName,
+                                      LPDWORD lpcchDeviceName, LPDWORD lpdwMaxQuorumLogSize)
+{
+    const struct value *cluster;
+    struct arena a = {0};
+    uint32_t code = object_read(hCluster, HANDLE_CLUSTER, &a, &cluster); /* Needs a quorum. */
+
+    arena_release(&a);
+    if (code != ERROR_SUCCESS)
         return code;
-    *pdwClusterState =
-        access(nodes.items[0].host, F_OK) == 0 ? ClusterStateNotRunning : ClusterStateNotConfigured;
-    return ERROR_SUCCESS;
+    if (lpdwMaxQuorumLogSize != NULL)
+        *lpdwMaxQuorumLogSize = CLUS_NODE_MAJORITY_QUORUM;
+    code = wide_copy_out("", lpszResourceName, lpcchResourceName);
+    uint32_t device_code = wide_copy_out("", lpszDeviceName, lpcchDeviceName);
+    return code != ERROR_SUCCESS ? code : device_code;
+}
+
+DWORD WINAPI SetClusterQuorumResource(HRESOURCE hResource, LPCWSTR lpszDeviceName,
+                                      DWORD dwMaxQuoLogSize)
+{
+    struct object *resource = NULL;
+    uint32_t code = object_get_for_change(hResource, HANDLE_RESOURCE, &resource);
+
+    (void)lpszDeviceName;
+    handled_release(resource);
+    if (code == ERROR_SUCCESS && dwMaxQuoLogSize != CLUS_NODE_MAJORITY_QUORUM)
+        code = ERROR_NOT_QUORUM_CAPABLE;
+    return code;
 }

@@ -126,6 +126,11 @@ static void connection_turn(struct connection *c, uint64_t *backoff_ms, uint64_t
     *backoff_ms = *backoff_ms * 2 < BACKOFF_MS_MAX ? *backoff_ms * 2 : BACKOFF_MS_MAX;
 }
 
+void connection_leave(struct connection *c)
+{
+    connection_turn(c, &(uint64_t){0}, 0);
+}
+
 /* Get the code of an attempt whose connection_open() has failed with `code`. An error of the
  * connection is not an error of the call. A denial counts only at an address that has served this
  * caller before: a local user without a login is a stranger to the other nodes, and must wait for
@@ -188,7 +193,7 @@ uint32_t connection_call(struct connection *c, const struct call *call, unsigned
             return code;
         uint64_t now_ms = clock_boot_ms();
         if (now_ms >= deadline_ms || code == ERROR_ACCESS_DENIED || once_is_over(&once, code)) {
-            connection_turn(c, &backoff_ms, 0); /* The next call begins with another node. */
+            connection_leave(c);
             return once_give_up(&once, code);
         }
         left_ms = (unsigned)(deadline_ms - now_ms);

@@ -1,6 +1,6 @@
 /* The API's calls for groups. */
-#include "base/error.h"
-#include "clusapi/object.h"
+#include "clusapi/answer.h"
+#include "clusapi/registry/store.h"
 #include "clusapi/wide.h"
 
 #include <ClusAPI.h>
@@ -39,6 +39,73 @@ HGROUP WINAPI CreateClusterGroup(HCLUSTER hCluster, LPCWSTR lpszGroupName)
         code = object_create(cluster, HANDLE_GROUP, lpszGroupName, &create, &group);
     handled_release(cluster);
     return handle_or_error(code, group);
+}
+
+static bool group_type_is_free(CLUSGROUP_TYPE type)
+{
+    return type != ClusGroupTypeCoreCluster && type != ClusGroupTypeAvailableStorage &&
+           type != ClusGroupTypeSharedVolume && type != ClusGroupTypeStoragePool;
+}
+
+static uint32_t group_type_note(HGROUP handle, CLUSGROUP_TYPE type)
+{
+    struct object *group = NULL;
+    struct arena a = {0};
+    uint32_t code = object_get_for_change(handle, HANDLE_GROUP, &group);
+
+    if (code == ERROR_SUCCESS)
+        code = store_write(group->session,
+                           &(struct key_step){"set", key_path_of(HANDLE_GROUP, group->id, &a),
+                                              key_value_of_dword("GroupType", type, &a)},
+                           1, NULL);
+    arena_release(&a);
+    handled_release(group);
+    return code;
+}
+
+HGROUP WINAPI CreateClusterGroupEx(HCLUSTER hCluster, LPCWSTR lpszGroupName,
+                                   PCLUSTER_CREATE_GROUP_INFO pGroupInfo)
+{
+    if (pGroupInfo != NULL && (pGroupInfo->dwVersion != CLUSTER_CREATE_GROUP_INFO_VERSION_1 ||
+                               !group_type_is_free(pGroupInfo->groupType)))
+        return handle_or_error(ERROR_INVALID_PARAMETER, NULL);
+    HGROUP group = CreateClusterGroup(hCluster, lpszGroupName);
+    if (group == NULL || pGroupInfo == NULL || pGroupInfo->groupType == ClusGroupTypeUnknown)
+        return group;
+    uint32_t code = group_type_note(group, pGroupInfo->groupType);
+    if (code != ERROR_SUCCESS) {
+        DeleteClusterGroup(group);
+        CloseClusterGroup(group);
+    }
+    return handle_or_error(code, group);
+}
+
+DWORD WINAPI SetClusterGroupNodeList(HGROUP hGroup, DWORD NodeCount, HNODE NodeList[])
+{
+    struct object *group = NULL;
+    struct params more;
+    uint32_t code = NodeCount == 0 || NodeList != NULL
+                        ? object_get_for_change(hGroup, HANDLE_GROUP, &group)
+                        : ERROR_INVALID_PARAMETER;
+
+    params_init(&more);
+    struct sink *names = params_add(&more, "preferred");
+    sink_array(names, NodeCount);
+    for (DWORD i = 0; code == ERROR_SUCCESS && i < NodeCount; i++) {
+        struct object *node = NULL;
+
+        object_get_second(group, NodeList[i], HANDLE_NODE, &node);
+        if (node != NULL)
+            sink_str(names, node->name);
+        else
+            code = ERROR_INVALID_PARAMETER;
+        handled_release(node);
+    }
+    if (code == ERROR_SUCCESS)
+        code = object_send(group, &(struct call){.method = "group.set", .more = &more});
+    params_release(&more);
+    handled_release(group);
+    return code;
 }
 
 DWORD WINAPI DeleteClusterGroup(HGROUP hGroup)
@@ -84,13 +151,20 @@ static CLUSTER_GROUP_STATE group_progress(HGROUP group)
     return (CLUSTER_GROUP_STATE)state;
 }
 
-/* Wait until a group that is coming online is no longer Pending. */
-static DWORD group_wait_online(HGROUP group)
+/* Wait until the group is no longer Pending, and get its state. The time-outs of its resources end
+ * the wait. */
+static CLUSTER_GROUP_STATE group_wait(HGROUP group)
 {
     CLUSTER_GROUP_STATE state;
+
     while ((state = group_progress(group)) == ClusterGroupPending)
         Sleep(SYNCHRONOUS_POLL_MS);
-    switch (state) {
+    return state;
+}
+
+static DWORD group_wait_online(HGROUP group)
+{
+    switch (group_wait(group)) {
     case ClusterGroupOnline:
         return ERROR_SUCCESS;
     case ClusterGroupStateUnknown:
@@ -147,4 +221,97 @@ DWORD WINAPI MoveClusterGroupEx(HGROUP hGroup, HNODE hDestinationNode, DWORD dwM
 DWORD WINAPI MoveClusterGroup(HGROUP hGroup, HNODE hDestinationNode)
 {
     return MoveClusterGroupEx(hGroup, hDestinationNode, 0, NULL, 0);
+}
+
+DWORD WINAPI CancelClusterGroupOperation(HGROUP hGroup, DWORD dwCancelFlags_RESERVED)
+{
+    struct change change = {.call.method = "group.cancel"};
+
+    return dwCancelFlags_RESERVED == 0 ? object_change(hGroup, HANDLE_GROUP, &change)
+                                       : ERROR_INVALID_PARAMETER;
+}
+
+DWORD WINAPI OnlineClusterGroupEx2(HGROUP hGroup, HNODE hDestinationNode, DWORD dwOnlineFlags,
+                                   PBYTE lpInBuffer, DWORD cbInBufferSize, LPCWSTR lpszReason)
+{
+    (void)lpszReason;
+    return OnlineClusterGroupEx(hGroup, hDestinationNode, dwOnlineFlags, lpInBuffer,
+                                cbInBufferSize);
+}
+
+DWORD WINAPI OfflineClusterGroupEx2(HGROUP hGroup, DWORD dwOfflineFlags, PBYTE lpInBuffer,
+                                    DWORD cbInBufferSize, LPCWSTR lpszReason)
+{
+    (void)lpszReason;
+    return OfflineClusterGroupEx(hGroup, dwOfflineFlags, lpInBuffer, cbInBufferSize);
+}
+
+DWORD WINAPI MoveClusterGroupEx2(HGROUP hGroup, HNODE hDestinationNode, DWORD dwMoveFlags,
+                                 PBYTE lpInBuffer, DWORD cbInBufferSize, LPCWSTR lpszReason)
+{
+    (void)lpszReason;
+    return MoveClusterGroupEx(hGroup, hDestinationNode, dwMoveFlags, lpInBuffer, cbInBufferSize);
+}
+
+/* -------------------------------------------------------------- destroying */
+
+/* Delete the resources of `group` that no other one depends on. */
+static uint32_t leaves_delete(const struct object *group, const struct value *resources,
+                              struct arena *a)
+{
+    uint32_t code = ERROR_SUCCESS;
+
+    for (uint32_t i = 0; code == ERROR_SUCCESS && i < resources->len; i++) {
+        const char *name = answer_text(&resources->items[i], "name");
+        const struct object resource = {.handled.kind = HANDLE_RESOURCE,
+                                        .session = group->session,
+                                        .name = arena_printf(a, "%s", name),
+                                        .id = value_number(&resources->items[i], "id")};
+        bool is_needed = false;
+
+        for (uint32_t j = 0; j < resources->len; j++)
+            is_needed |= value_has_str(value_get(&resources->items[j], "providers"), name);
+        if (!is_needed)
+            code = object_send(&resource, &(struct call){.method = "resource.delete"});
+    }
+    return code;
+}
+
+/* Dependencies have no cycles, so each round deletes at least one resource. */
+static uint32_t resources_delete(const struct object *group)
+{
+    uint32_t code, count;
+
+    do {
+        const struct value *now = NULL;
+        struct arena a = {0};
+
+        code = object_fetch(group, &a, &now);
+        count = answer_count(value_get(now, "resources"));
+        if (code == ERROR_SUCCESS && count > 0)
+            code = leaves_delete(group, value_get(now, "resources"), &a);
+        arena_release(&a);
+    } while (code == ERROR_SUCCESS && count > 0);
+    return code;
+}
+
+DWORD WINAPI DestroyClusterGroup(HGROUP hGroup)
+{
+    struct object *group = NULL;
+    uint32_t code = object_get_for_change(hGroup, HANDLE_GROUP, &group);
+
+    if (code == ERROR_SUCCESS)
+        code = OfflineClusterGroup(hGroup);
+    if (code == ERROR_IO_PENDING) {
+        /* If the group does not end Offline, nothing is deleted: a part of it would be left. */
+        CLUSTER_GROUP_STATE state = group_wait(hGroup);
+
+        code = state == ClusterGroupStateUnknown                             ? GetLastError()
+               : state == ClusterGroupOffline || state == ClusterGroupFailed ? ERROR_SUCCESS
+                                                                             : ERROR_INVALID_STATE;
+    }
+    if (code == ERROR_SUCCESS)
+        code = resources_delete(group);
+    handled_release(group);
+    return code == ERROR_SUCCESS ? DeleteClusterGroup(hGroup) : code;
 }

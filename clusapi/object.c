@@ -8,6 +8,7 @@
 #include "base/text.h"
 #include "clusapi/access.h"
 #include "clusapi/answer.h"
+#include "clusapi/notify/port.h"
 #include "clusapi/session.h"
 #include "clusapi/wide.h"
 
@@ -125,10 +126,15 @@ uint32_t object_create(const struct object *via, enum handle_kind kind, LPCWSTR 
 
 BOOL object_close(void *handle, enum handle_kind kind)
 {
-    if (handle_close(handle, kind))
-        return TRUE;
-    SetLastError(ERROR_INVALID_HANDLE);
-    return FALSE;
+    struct object *o = handle_take(handle, kind);
+
+    if (o == NULL) {
+        SetLastError(ERROR_INVALID_HANDLE);
+        return FALSE;
+    }
+    ports_forget_handle(handle);
+    handled_release(o);
+    return TRUE;
 }
 
 void *object_cluster(void *handle, enum handle_kind kind)
@@ -181,6 +187,22 @@ const char *object_id_text(enum handle_kind kind, uint64_t id, struct arena *a)
     return arena_printf(a, "%s", guid_format(kinds[kind].guid, id).text);
 }
 
+uint64_t object_id_parse(enum handle_kind kind, const char *text)
+{
+    uint64_t id = 0;
+
+    if (kinds[kind].guid != 0)
+        guid_parse(text, kinds[kind].guid, &id);
+    else if (text[strspn(text, "0123456789")] == '\0')
+        id = strtoull(text, NULL, 10);
+    return id;
+}
+
+bool object_is_missing(enum handle_kind kind, uint32_t code)
+{
+    return code != ERROR_SUCCESS && code == kinds[kind].not_found;
+}
+
 static bool goes_by_id(const struct object *o)
 {
     return kinds[o->handled.kind].guid != 0 && session_level(o->session) >= GUID_LEVEL;
@@ -213,7 +235,7 @@ uint32_t object_look_up(struct session *s, enum handle_kind kind, const char *na
     uint32_t code =
         session_call(s, &(struct call){.method = kinds[kind].get, .name = name}, a, ret);
 
-    if (code == ERROR_CLUSTER_NODE_NOT_FOUND && name[strspn(name, "0123456789")] == '\0')
+    if (code == ERROR_CLUSTER_NODE_NOT_FOUND && object_id_parse(kind, name) != 0)
         code = node_look_up_id(s, name, a, ret);
     return code;
 }

@@ -53,6 +53,10 @@ uint32_t object_get_second(const struct object *o, const void *handle, enum hand
 
 /* Get an id as the API shows it, in `a`: a GUID, or the number of a node. */
 const char *object_id_text(enum handle_kind kind, uint64_t id, struct arena *a);
+/* Read what object_id_text() wrote; 0 if `text` is something else. */
+uint64_t object_id_parse(enum handle_kind kind, const char *text);
+/* Return whether `code` says that there is no such object of `kind`. */
+bool object_is_missing(enum handle_kind kind, uint32_t code);
 /* Get the text by which a call names `o`: its id if the cluster takes that, else its name. */
 const char *object_reference(const struct object *o, struct arena *a);
 

@@ -109,5 +109,5 @@ uint32_t object_rename(void *handle, enum handle_kind kind, const char *method, 
         session_note_level(o->session, GUID_LEVEL);
     handled_release(o);
     arena_release(&a);
-    return code;
+    return code == ERROR_OBJECT_ALREADY_EXISTS ? ERROR_ALREADY_EXISTS : code;
 }

@@ -1,10 +1,13 @@
 /* The API's calls for resources. */
-#include "base/error.h"
 #include "base/text.h"
-#include "clusapi/object.h"
+#include "clusapi/answer.h"
+#include "clusapi/resource_type.h"
 #include "clusapi/wide.h"
 
 #include <ClusAPI.h>
+
+/* Time for which a call waits for a resource's new state, before it returns ERROR_IO_PENDING. */
+enum { MOMENT_MS = 1000, POLL_MS_MAX = 50 };
 
 HRESOURCE WINAPI OpenClusterResourceEx(HCLUSTER hCluster, LPCWSTR lpszResourceName,
                                        DWORD dwDesiredAccess, DWORD *lpdwGrantedAccess)
@@ -28,25 +31,55 @@ HCLUSTER WINAPI GetClusterFromResource(HRESOURCE hResource)
     return object_cluster(hResource, HANDLE_RESOURCE);
 }
 
+/* Note the name of its type on a new resource. If that fails, delete the resource again. */
+static uint32_t type_note(const struct type *t, HRESOURCE handle)
+{
+    struct object *resource = NULL;
+    uint32_t code = object_get_for_change(handle, HANDLE_RESOURCE, &resource);
+
+    if (code == ERROR_SUCCESS)
+        code = type_note_on(t, resource);
+    handled_release(resource);
+    if (code != ERROR_SUCCESS) {
+        DeleteClusterResource(handle);
+        CloseClusterResource(handle);
+    }
+    return code;
+}
+
+static uint32_t resource_create(const struct object *group, LPCWSTR name, const char *type,
+                                DWORD flags, struct arena *a, void **ret)
+{
+    struct params more;
+    struct call create = {
+        .method = "resource.create", .group = object_reference(group, a), .more = &more};
+    struct type t;
+
+    uint32_t code = type_look_up_made(group->session, type, a, &t);
+    create.type = t.agent != NULL ? t.agent : type;
+    params_init(&more);
+    type_presets_add(&t, (flags & CLUSTER_RESOURCE_SEPARATE_MONITOR) != 0, &more);
+    if (code == ERROR_SUCCESS)
+        code = object_create(group, HANDLE_RESOURCE, name, &create, ret);
+    params_release(&more);
+    return code == ERROR_SUCCESS && t.agent != NULL ? type_note(&t, *ret) : code;
+}
+
 HRESOURCE WINAPI CreateClusterResource(HGROUP hGroup, LPCWSTR lpszResourceName,
                                        LPCWSTR lpszResourceType, DWORD dwFlags)
 {
-    struct call create = {.method = "resource.create"};
+    struct object *group = NULL;
+    const char *type = NULL;
     void *resource = NULL;
     struct arena a = {0};
-    struct object *group = handle_get(hGroup, HANDLE_GROUP);
-    uint32_t code = ERROR_INVALID_HANDLE;
 
-    if (group != NULL)
-        code = group->may_change ? ERROR_SUCCESS : ERROR_ACCESS_DENIED;
+    uint32_t code = object_get_for_change(hGroup, HANDLE_GROUP, &group);
     if (code == ERROR_SUCCESS && (dwFlags & ~(DWORD)CLUSTER_RESOURCE_VALID_FLAGS) != 0)
         code = ERROR_INVALID_PARAMETER;
     if (code == ERROR_SUCCESS)
-        code = wide_to_utf8(lpszResourceType, NAME_BYTES_MAX, &a, &create.type);
-    if (code == ERROR_SUCCESS) {
-        create.group = object_reference(group, &a);
-        code = object_create(group, HANDLE_RESOURCE, lpszResourceName, &create, &resource);
-    }
+        code = wide_to_utf8(lpszResourceType, NAME_BYTES_MAX, &a, &type);
+    if (code == ERROR_SUCCESS)
+        code = resource_create(group, lpszResourceName, type, dwFlags, &a, &resource);
     arena_release(&a);
     handled_release(group);
     return handle_or_error(code, resource);
@@ -55,7 +88,9 @@ HRESOURCE WINAPI CreateClusterResource(HGROUP hGroup, LPCWSTR lpszResourceName,
 DWORD WINAPI DeleteClusterResource(HRESOURCE hResource)
 {
     struct change change = {.call.method = "resource.delete"};
-    return object_change(hResource, HANDLE_RESOURCE, &change);
+    DWORD code = object_change(hResource, HANDLE_RESOURCE, &change);
+
+    return code == ERROR_RESOURCE_ONLINE ? ERROR_INVALID_STATE : code;
 }
 
 DWORD WINAPI SetClusterResourceName(HRESOURCE hResource, LPCWSTR lpszResourceName)
@@ -85,13 +120,43 @@ CLUSTER_RESOURCE_STATE WINAPI GetClusterResourceState(HRESOURCE hResource, LPWST
     return (CLUSTER_RESOURCE_STATE)state;
 }
 
+/* ------------------------------------------------------------- operations */
+
+/* Make a change, and wait a moment for it to end in the state `goal`: many programs take any result
+ * but 0 for a failure. */
+static DWORD operate(HRESOURCE resource, struct change *change, CLUSTER_RESOURCE_STATE goal)
+{
+    DWORD code = object_change(resource, HANDLE_RESOURCE, change), last_error = GetLastError();
+    ULONGLONG until_ms = GetTickCount64() + MOMENT_MS;
+
+    for (DWORD poll_ms = 1; code == ERROR_IO_PENDING && GetTickCount64() < until_ms;) {
+        Sleep(poll_ms);
+        poll_ms = poll_ms < POLL_MS_MAX ? 2 * poll_ms : poll_ms;
+        int state = object_read_state(resource, HANDLE_RESOURCE);
+        if (state == (int)goal)
+            code = ERROR_SUCCESS;
+        if (state != ClusterResourceOnlinePending && state != ClusterResourceOfflinePending)
+            break;
+    }
+    SetLastError(last_error);
+    return code;
+}
+
 DWORD WINAPI OnlineClusterResourceEx(HRESOURCE hResource, DWORD dwOnlineFlags, PBYTE lpInBuffer,
                                      DWORD cbInBufferSize)
 {
     struct change change = {.call = {.method = "resource.online", .flags = dwOnlineFlags},
                             .buffer = lpInBuffer,
                             .buffer_size = cbInBufferSize};
-    return object_change(hResource, HANDLE_RESOURCE, &change);
+
+    return operate(hResource, &change, ClusterResourceOnline);
+}
+
+DWORD WINAPI OnlineClusterResourceEx2(HRESOURCE hResource, DWORD dwOnlineFlags, PBYTE lpInBuffer,
+                                      DWORD cbInBufferSize, LPCWSTR lpszReason)
+{
+    (void)lpszReason;
+    return OnlineClusterResourceEx(hResource, dwOnlineFlags, lpInBuffer, cbInBufferSize);
 }
 
 DWORD WINAPI OnlineClusterResource(HRESOURCE hResource)
@@ -102,10 +167,23 @@ DWORD WINAPI OnlineClusterResource(HRESOURCE hResource)
 DWORD WINAPI OfflineClusterResourceEx(HRESOURCE hResource, DWORD dwOfflineFlags, PBYTE lpInBuffer,
                                       DWORD cbInBufferSize)
 {
-    struct change change = {.call = {.method = "resource.offline", .flags = dwOfflineFlags},
-                            .buffer = lpInBuffer,
-                            .buffer_size = cbInBufferSize};
-    return object_change(hResource, HANDLE_RESOURCE, &change);
+    const DWORD reasons = CLUSAPI_RESOURCE_OFFLINE_REASON_BEING_DELETED |
+                          CLUSAPI_RESOURCE_OFFLINE_REASON_BEING_RESTARTED |
+                          CLUSAPI_RESOURCE_OFFLINE_REASON_PREEMPTED |
+                          CLUSAPI_RESOURCE_OFFLINE_REASON_SHUTTING_DOWN;
+    struct change change = {
+        .call = {.method = "resource.offline", .flags = dwOfflineFlags & ~reasons},
+        .buffer = lpInBuffer,
+        .buffer_size = cbInBufferSize};
+
+    return operate(hResource, &change, ClusterResourceOffline);
+}
+
+DWORD WINAPI OfflineClusterResourceEx2(HRESOURCE hResource, DWORD dwOfflineFlags, PBYTE lpInBuffer,
+                                       DWORD cbInBufferSize, LPCWSTR lpszReason)
+{
+    (void)lpszReason;
+    return OfflineClusterResourceEx(hResource, dwOfflineFlags, lpInBuffer, cbInBufferSize);
 }
 
 DWORD WINAPI OfflineClusterResource(HRESOURCE hResource)
@@ -113,25 +191,60 @@ DWORD WINAPI OfflineClusterResource(HRESOURCE hResource)
     return OfflineClusterResourceEx(hResource, 0, NULL, 0);
 }
 
+DWORD WINAPI RestartClusterResource(HRESOURCE hResource, DWORD dwFlags)
+{
+    struct change change = {.call.method = "resource.restart"};
+
+    return dwFlags == 0 ? operate(hResource, &change, ClusterResourceOnline)
+                        : ERROR_INVALID_PARAMETER;
+}
+
 DWORD WINAPI FailClusterResource(HRESOURCE hResource)
 {
-    struct change change = {.call.method = "resource.fail"};
-    return object_change(hResource, HANDLE_RESOURCE, &change);
+    struct object *resource = NULL;
+    uint32_t code = object_get_for_change(hResource, HANDLE_RESOURCE, &resource);
+
+    if (code != ERROR_SUCCESS)
+        return code;
+    int state = object_read_state(hResource, HANDLE_RESOURCE);
+    if (state == ClusterResourceOnline)
+        code = object_send(resource, &(struct call){.method = "resource.fail"});
+    else
+        code = state == ClusterResourceStateUnknown ? GetLastError() : ERROR_INVALID_STATE;
+    handled_release(resource);
+    return code == ERROR_INVALID_STATE ? ERROR_RESMON_INVALID_STATE : code;
 }
 
-static DWORD dependency_change(const char *method, HRESOURCE resource, HRESOURCE provider)
+/* ------------------------------------------------------- owners and groups */
+
+static DWORD owner_change(const char *method, HRESOURCE resource, HNODE node)
 {
-    struct change change = {.call.method = method, .provider = provider};
-    return provider != NULL ? object_change(resource, HANDLE_RESOURCE, &change)
-                            : (DWORD)ERROR_INVALID_HANDLE;
+    struct change change = {.call.method = method, .node = node};
+
+    return node != NULL ? object_change(resource, HANDLE_RESOURCE, &change) : ERROR_INVALID_HANDLE;
 }
 
-DWORD WINAPI AddClusterResourceDependency(HRESOURCE hResource, HRESOURCE hDependsOn)
+DWORD WINAPI AddClusterResourceNode(HRESOURCE hResource, HNODE hNode)
 {
-    return dependency_change("resource.depend", hResource, hDependsOn);
+    return owner_change("resource.add_owner", hResource, hNode);
 }
 
-DWORD WINAPI RemoveClusterResourceDependency(HRESOURCE hResource, HRESOURCE hDependsOn)
+DWORD WINAPI RemoveClusterResourceNode(HRESOURCE hResource, HNODE hNode)
 {
-    return dependency_change("resource.undepend", hResource, hDependsOn);
+    return owner_change("resource.remove_owner", hResource, hNode);
+}
+
+DWORD WINAPI ChangeClusterResourceGroupEx(HRESOURCE hResource, HGROUP hGroup, ULONGLONG Flags)
+{
+    struct change change = {.call.method = "resource.move", .group = hGroup};
+
+    if (Flags != 0) /* The only flag is about shared volumes. */
+        return ERROR_INVALID_PARAMETER;
+    return hGroup != NULL ? object_change(hResource, HANDLE_RESOURCE, &change)
+                          : ERROR_INVALID_HANDLE;
+}
+
+DWORD WINAPI ChangeClusterResourceGroup(HRESOURCE hResource, HGROUP hGroup)
+{
+    return ChangeClusterResourceGroupEx(hResource, hGroup, 0);
 }

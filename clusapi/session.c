@@ -129,6 +129,11 @@ void session_release(struct session *s)
     free(s);
 }
 
+const char *session_cluster_name(const struct session *s, struct arena *a)
+{
+    return route_cluster_name(s->route, a);
+}
+
 bool session_is_foreign(const struct session *a, const struct session *b)
 {
     struct arena arena = {0};
@@ -169,7 +174,9 @@ uint32_t session_call(struct session *s, const struct call *call, struct arena *
                       const struct value **ret_result)
 {
     struct connection *c = connection_take(s);
-    uint32_t code = connection_call(c, call, s->call_ms, a, ret_result);
+    bool is_brief = call->within_ms != 0 && call->within_ms < s->call_ms;
+    uint32_t code =
+        connection_call(c, call, is_brief ? call->within_ms : s->call_ms, a, ret_result);
     connection_give(s, c);
     return code;
 }
@@ -182,4 +189,17 @@ uint32_t session_level(const struct session *s)
 void session_note_level(struct session *s, uint32_t level)
 {
     route_note_level(s->route, level);
+}
+
+bool session_lacks_level(const struct session *s, uint32_t level, uint32_t code)
+{
+    /* A node of an older release does not know the call; a newer one refuses it. */
+    return session_level(s) < level &&
+           (code == ERROR_INVALID_FUNCTION || code == ERROR_CLUSTER_INCOMPATIBLE_VERSIONS);
+}
+
+unsigned session_lend(struct session *s, struct connection *c)
+{
+    connection_init(c, s->route, &s->home);
+    return s->call_ms;
 }

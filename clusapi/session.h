@@ -17,6 +17,7 @@
  * opened afterwards. */
 enum { SESSION_CALL_MS = 30000 };
 
+struct connection;
 struct session;
 
 /* Connect to the cluster that the nodes `given` belong to, through the first one that answers.
@@ -29,6 +30,8 @@ uint32_t session_open_with(const struct login_choice *login, const struct addres
 struct session *session_retain(struct session *s); /* Returns `s`. */
 void session_release(struct session *s);           /* The last call closes it. NULL is fine. */
 
+/* Get the name that the cluster had when the session was opened, copied into `a`. */
+const char *session_cluster_name(const struct session *s, struct arena *a);
 /* Return whether the two sessions are known to belong to different clusters. */
 bool session_is_foreign(const struct session *a, const struct session *b);
 
@@ -36,6 +39,14 @@ bool session_is_foreign(const struct session *a, const struct session *b);
  * opened, or what session_note_level() was given. */
 uint32_t session_level(const struct session *s);
 void session_note_level(struct session *s, uint32_t level);
+
+/* Return whether a read has failed with `code` only because what it asks for needs `level`, which
+ * the cluster does not have yet. */
+bool session_lacks_level(const struct session *s, uint32_t level, uint32_t code);
+
+/* Prepare a connection of the caller's own, for following events, and get the time for a call. The
+ * session must outlive the connection. */
+unsigned session_lend(struct session *s, struct connection *c);
 
 /* Make a call and wait for its result, in `a`. If the connection breaks, or the node cannot serve,
  * the call is repeated at the same node and then at the others, with the same client id and

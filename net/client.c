@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/socket.h>
 
 #include "base/clock.h"
 #include "base/error.h"
@@ -66,6 +67,11 @@ uint32_t client_open(const struct address *address, unsigned timeout_ms, struct 
 const struct tls_peer *client_tls(const struct client *c)
 {
     return c->stream.session != NULL ? c->stream.engine->peer(c->stream.session) : NULL;
+}
+
+void client_interrupt(struct client *c)
+{
+    shutdown(c->stream.fd, SHUT_RDWR);
 }
 
 void client_close(struct client *c)

@@ -28,6 +28,9 @@ uint32_t client_open_tls(const struct address *address, struct tls_key *key, uns
                          struct client **ret, char **ret_why);
 /* Get what the TLS handshake has proved; NULL for a plain connection. */
 const struct tls_peer *client_tls(const struct client *c);
+/* Make the call or wait that another thread is in fail at once, and all later ones. The caller must
+ * keep that thread from closing the client meanwhile. */
+void client_interrupt(struct client *c);
 void client_close(struct client *c); /* NULL is fine. */
 
 /* Call and wait for the answer, at most `timeout_ms` (ERROR_TIMEOUT). `params` is as in rpc_call().

@@ -7,7 +7,9 @@
  *
  * Any handle may be used by any number of threads at once. If the node that a call talks to dies,
  * or the leader changes, the call is repeated for up to 30 s; the change is made only once.
- * docs/clusapi.md tells what differs from Windows. */
+ * docs/clusapi.md tells what differs from Windows. Its table of functions is made from these
+ * headers, from the comments that say "Unlike Windows:" or "Left out:". Such a comment speaks of
+ * the declarations up to the next comment or empty line. */
 #ifndef HOLDFAST_CLUSAPI_H
 #define HOLDFAST_CLUSAPI_H
 
@@ -31,21 +33,31 @@
 #define CLUSAPI_VERSION CLUSAPI_VERSION_DT
 #endif
 
-#include "clusapi_proplist.h"
+#include "clusapi_names.h"
 #include "clusapi_types.h"
+
+#include "clusapi_proplist.h"
 
 #ifdef __cplusplus
 extern "C" {
 #endif
 #pragma GCC visibility push(default)
 
+#include "clusapi_control.h"
+#include "clusapi_enum.h"
+#include "clusapi_left_out.h"
+#include "clusapi_network.h"
+#include "clusapi_notify.h"
+#include "clusapi_registry.h"
+
 /* ------------------------------------------------------------------ cluster */
 
 /* Connect to a cluster. lpszClusterName names any node of the cluster; the library learns the other
  * nodes from that one. Give a host name or address, with `:port` unless the port is 7400. Or give
  * the path of a socket, with or without the prefix `unix:`. NULL means this machine's node: the
- * socket in the environment variable HOLDFAST_SOCKET, by default /run/holdfast/api.sock. Returns
- * NULL with RPC_S_SERVER_UNAVAILABLE (1722) if no node answers. */
+ * socket in the environment variable HOLDFAST_SOCKET, by default /run/holdfast/api.sock. The name
+ * of this machine's cluster, or of one of its nodes, works without DNS. Returns NULL with
+ * RPC_S_SERVER_UNAVAILABLE (1722) if no node answers. */
 HCLUSTER WINAPI OpenCluster(_In_opt_ LPCWSTR lpszClusterName);
 
 /* Connect with a level of access: GENERIC_READ; GENERIC_WRITE, _EXECUTE or _ALL (full access);
@@ -58,12 +70,14 @@ HCLUSTER WINAPI OpenCluster(_In_opt_ LPCWSTR lpszClusterName);
 HCLUSTER WINAPI OpenClusterEx(_In_opt_ LPCWSTR lpszClusterName, _In_ DWORD DesiredAccess,
                               _Out_opt_ DWORD *GrantedAccess);
 
-/* Close the handle. Handles opened through it stay valid: each keeps the connections alive. */
+/* Close the handle. Handles opened through it stay valid: each keeps the connections alive.
+ * Always returns TRUE. */
 BOOL WINAPI CloseCluster(_In_ HCLUSTER hCluster);
 
 /* Get the cluster's name. If lpClusterInfo is not NULL, also get the version; the caller must set
  * dwVersionInfoSize first. If the name does not fit, returns ERROR_MORE_DATA with the length in
- * *lpcchClusterName. */
+ * *lpcchClusterName.
+ * Unlike Windows: the vendor is Holdfast. The version is 10.0, whose behaviour this library has. */
 DWORD WINAPI GetClusterInformation(_In_ HCLUSTER hCluster,
                                    _Out_writes_to_opt_(*lpcchClusterName, *lpcchClusterName)
                                        LPWSTR lpszClusterName,
@@ -74,11 +88,31 @@ DWORD WINAPI GetClusterInformation(_In_ HCLUSTER hCluster,
  * this machine. */
 DWORD WINAPI GetNodeClusterState(_In_opt_ LPCWSTR lpszNodeName, _Out_ LPDWORD pdwClusterState);
 
+/* Get the kind of quorum in *lpdwMaxQuorumLogSize, or set it.
+ * Unlike Windows: the quorum is always a majority of nodes, among which a witness may be. So both
+ * names are empty, and any other kind is refused with 5021. */
+DWORD WINAPI GetClusterQuorumResource(HCLUSTER hCluster, LPWSTR lpszResourceName,
+                                      LPDWORD lpcchResourceName, LPWSTR lpszDeviceName,
+                                      LPDWORD lpcchDeviceName, LPDWORD lpdwMaxQuorumLogSize);
+DWORD WINAPI SetClusterQuorumResource(HRESOURCE hResource, LPCWSTR lpszDeviceName,
+                                      DWORD dwMaxQuoLogSize);
+
+/* Give an OCF agent a name as a resource type, with poll intervals for its new resources (0: the
+ * defaults).
+ * Unlike Windows: lpszResourceTypeDll is `ocf:PROVIDER:AGENT` or the agent's path; a DLL gives 120.
+ * Only this API knows the type by the new name. */
+DWORD WINAPI CreateClusterResourceType(HCLUSTER hCluster, LPCWSTR lpszResourceTypeName,
+                                       LPCWSTR lpszDisplayName, LPCWSTR lpszResourceTypeDll,
+                                       DWORD dwLooksAlivePollInterval, DWORD dwIsAlivePollInterval);
+/* Unlike Windows: a type that CreateClusterResourceType has not made gives 50. */
+DWORD WINAPI DeleteClusterResourceType(HCLUSTER hCluster, LPCWSTR lpszResourceTypeName);
+
 #if CLUSAPI_VERSION >= CLUSAPI_VERSION_WINTHRESHOLD
 /* Grant, deny or forget the access of an account; needs full access. szAccountSID is a name as
  * `holdfast access` takes it, or S-1-22-1-UID or S-1-22-2-GID. dwAccess is one of the
  * CLUSAPI_*_ACCESS. dwControlType is CLUSTER_SET_ACCESS_TYPE_ALLOWED or _DENIED, or
- * CLUSTER_DELETE_ACCESS_CONTROL_ENTRY, which ignores dwAccess. A denial takes all access away. */
+ * CLUSTER_DELETE_ACCESS_CONTROL_ENTRY, which ignores dwAccess.
+ * Unlike Windows: accounts are those of `holdfast access`, and a denial takes all access away. */
 DWORD WINAPI ClusterSetAccountAccess(_In_ HCLUSTER hCluster, _In_ LPCWSTR szAccountSID,
                                      _In_ DWORD dwAccess, _In_ DWORD dwControlType);
 #endif
@@ -94,10 +128,17 @@ BOOL WINAPI CloseClusterGroup(_In_ HGROUP hGroup);
  * through. Close it with CloseCluster. */
 HCLUSTER WINAPI GetClusterFromGroup(_In_ HGROUP hGroup);
 
+/* Unlike Windows: placement chooses the new group's owner. */
 HGROUP WINAPI CreateClusterGroup(_In_ HCLUSTER hCluster, _In_ LPCWSTR lpszGroupName);
+HGROUP WINAPI CreateClusterGroupEx(HCLUSTER hCluster, LPCWSTR lpszGroupName,
+                                   PCLUSTER_CREATE_GROUP_INFO pGroupInfo);
+/* Take a group offline, wait for that, and delete it with its resources. */
+DWORD WINAPI DestroyClusterGroup(HGROUP hGroup);
+/* Replace the preferred owners. */
+DWORD WINAPI SetClusterGroupNodeList(HGROUP hGroup, DWORD NodeCount, HNODE NodeList[]);
 /* Delete an empty group. The handle stays open. */
 DWORD WINAPI DeleteClusterGroup(_In_ HGROUP hGroup);
-/* Rename the group. Handles of the group in this process stay valid. */
+/* Rename the group. Its handles stay valid. */
 DWORD WINAPI SetClusterGroupName(_In_ HGROUP hGroup, _In_ LPCWSTR lpszGroupName);
 
 /* Get the group's state and its owner. lpszNodeName, if not NULL, receives the owner's name. On
@@ -119,7 +160,8 @@ DWORD WINAPI MoveClusterGroup(_In_ HGROUP hGroup, _In_opt_ HNODE hDestinationNod
 /* lpInBuffer is NULL with a length of 0, or a property list (clusapi_proplist.h) that every
  * resource of the group receives. The list is checked before anything is sent; a bad one gives
  * ERROR_INVALID_DATA or ERROR_INVALID_PARAMETER. With CLUSAPI_GROUP_ONLINE_SYNCHRONOUS the call
- * returns when the attempt has ended: 0, ERROR_RESOURCE_FAILED, or ERROR_GROUP_NOT_ONLINE. */
+ * returns when the attempt has ended: 0, ERROR_RESOURCE_FAILED, or ERROR_GROUP_NOT_ONLINE.
+ * Unlike Windows: a malformed input buffer is refused at once, before anything changes. */
 DWORD WINAPI OnlineClusterGroupEx(_In_ HGROUP hGroup, _In_opt_ HNODE hDestinationNode,
                                   _In_ DWORD dwOnlineFlags,
                                   _In_reads_bytes_opt_(cbInBufferSize) PBYTE lpInBuffer,
@@ -131,6 +173,8 @@ DWORD WINAPI MoveClusterGroupEx(_In_ HGROUP hGroup, _In_opt_ HNODE hDestinationN
                                 _In_ DWORD dwMoveFlags,
                                 _In_reads_bytes_opt_(cbInBufferSize) PBYTE lpInBuffer,
                                 _In_ DWORD cbInBufferSize);
+/* Cancel an operation that waits or runs. dwCancelFlags_RESERVED must be 0. */
+DWORD WINAPI CancelClusterGroupOperation(HGROUP hGroup, DWORD dwCancelFlags_RESERVED);
 #endif
 
 /* -------------------------------------------------------------------- nodes */
@@ -146,6 +190,24 @@ DWORD WINAPI GetClusterNodeId(_In_opt_ HNODE hNode,
                               _Out_writes_to_opt_(*lpcchName, *lpcchName) LPWSTR lpszNodeId,
                               _Inout_ LPDWORD lpcchName);
 #define GetCurrentClusterNodeId(lpszNodeId, lpcchName) GetClusterNodeId(NULL, lpszNodeId, lpcchName)
+HNODE WINAPI OpenClusterNodeById(HCLUSTER hCluster, DWORD nodeId);
+
+/* A paused node receives no groups. A drain also moves its groups away, and gives ERROR_IO_PENDING
+ * while they move: the node's read-only property NodeDrainStatus tells the end. */
+DWORD WINAPI PauseClusterNode(HNODE hNode);
+DWORD WINAPI ResumeClusterNode(HNODE hNode);
+#if CLUSAPI_VERSION >= CLUSAPI_VERSION_WINDOWS8
+DWORD WINAPI PauseClusterNodeEx(HNODE hNode, BOOL bDrainNode, DWORD dwPauseFlags,
+                                HNODE hNodeDrainTarget);
+DWORD WINAPI ResumeClusterNodeEx(HNODE hNode, CLUSTER_NODE_RESUME_FAILBACK_TYPE eResumeFailbackType,
+                                 DWORD dwResumeFlagsReserved);
+#endif
+
+/* Remove a node from the cluster. For a node that is down, and so cannot be told, the Ex function
+ * returns ERROR_CLUSTER_EVICT_WITHOUT_CLEANUP.
+ * Unlike Windows: a node that runs groups is refused: drain it first. Its data folder stays. */
+DWORD WINAPI EvictClusterNode(HNODE hNode);
+DWORD WINAPI EvictClusterNodeEx(HNODE hNode, DWORD dwTimeOut, HRESULT *phrCleanupStatus);
 
 /* ---------------------------------------------------------------- resources */
 
@@ -155,21 +217,47 @@ HRESOURCE WINAPI OpenClusterResourceEx(_In_ HCLUSTER hCluster, _In_ LPCWSTR lpsz
                                        _Out_opt_ DWORD *lpdwGrantedAccess);
 BOOL WINAPI CloseClusterResource(_In_ HRESOURCE hResource);
 HCLUSTER WINAPI GetClusterFromResource(_In_ HRESOURCE hResource);
-/* Create a resource. dwFlags: CLUSTER_RESOURCE_DEFAULT_MONITOR. */
+/* Create a resource of a type of docs/resource-types.md, or of CreateClusterResourceType.
+ * Unlike Windows: CLUSTER_RESOURCE_SEPARATE_MONITOR is only noted. */
 HRESOURCE WINAPI CreateClusterResource(_In_ HGROUP hGroup, _In_ LPCWSTR lpszResourceName,
                                        _In_ LPCWSTR lpszResourceType, _In_ DWORD dwFlags);
+/* ERROR_INVALID_STATE unless the resource is Offline or Failed. */
 DWORD WINAPI DeleteClusterResource(_In_ HRESOURCE hResource);
-/* Rename the resource. ERROR_RESOURCE_ONLINE unless it is Offline or Failed. */
+/* Unlike Windows: a resource that runs gives 5019, since its node keeps its log under its name. */
 DWORD WINAPI SetClusterResourceName(_In_ HRESOURCE hResource, _In_ LPCWSTR lpszResourceName);
+
 CLUSTER_RESOURCE_STATE WINAPI
 GetClusterResourceState(_In_ HRESOURCE hResource,
                         _Out_writes_to_opt_(*lpcchNodeName, *lpcchNodeName) LPWSTR lpszNodeName,
                         _Inout_opt_ LPDWORD lpcchNodeName,
                         _Out_writes_to_opt_(*lpcchGroupName, *lpcchGroupName) LPWSTR lpszGroupName,
                         _Inout_opt_ LPDWORD lpcchGroupName);
+
+/* Returns 0 if the resource has its new state within a second, else ERROR_IO_PENDING. */
 DWORD WINAPI OnlineClusterResource(_In_ HRESOURCE hResource);
 DWORD WINAPI OfflineClusterResource(_In_ HRESOURCE hResource);
+DWORD WINAPI RestartClusterResource(HRESOURCE hResource, DWORD dwFlags);
+/* ERROR_RESMON_INVALID_STATE unless the resource is Online. */
 DWORD WINAPI FailClusterResource(_In_ HRESOURCE hResource);
+
+/* Add or remove a possible owner. */
+DWORD WINAPI AddClusterResourceNode(HRESOURCE hResource, HNODE hNode);
+DWORD WINAPI RemoveClusterResourceNode(HRESOURCE hResource, HNODE hNode);
+/* Move a resource to another group, with all resources that dependencies connect it to. */
+DWORD WINAPI ChangeClusterResourceGroup(HRESOURCE hResource, HGROUP hGroup);
+DWORD WINAPI ChangeClusterResourceGroupEx(HRESOURCE hResource, HGROUP hGroup, ULONGLONG Flags);
+/* Get the Name of the resource of the type "Network Name" that hResource depends on.
+ * Unlike Windows: that type exists only if CreateClusterResourceType has made it. */
+BOOL WINAPI GetClusterResourceNetworkName(HRESOURCE hResource, LPWSTR lpBuffer, LPDWORD nSize);
+
+/* An expression has names or ids in brackets: `([a] or [b]) and [c]`. */
+DWORD WINAPI SetClusterResourceDependencyExpression(HRESOURCE hResource,
+                                                    LPCWSTR lpszDependencyExpression);
+DWORD WINAPI GetClusterResourceDependencyExpression(HRESOURCE hResource,
+                                                    LPWSTR lpszDependencyExpression,
+                                                    LPDWORD lpcchDependencyExpression);
+/* Return whether hResource could be made to depend on hResourceDependent. */
+BOOL WINAPI CanResourceBeDependent(HRESOURCE hResource, HRESOURCE hResourceDependent);
 DWORD WINAPI AddClusterResourceDependency(_In_ HRESOURCE hResource, _In_ HRESOURCE hDependsOn);
 DWORD WINAPI RemoveClusterResourceDependency(_In_ HRESOURCE hResource, _In_ HRESOURCE hDependsOn);
 
@@ -180,6 +268,20 @@ DWORD WINAPI OnlineClusterResourceEx(_In_ HRESOURCE hResource, _In_ DWORD dwOnli
 DWORD WINAPI OfflineClusterResourceEx(_In_ HRESOURCE hResource, _In_ DWORD dwOfflineFlags,
                                       _In_reads_bytes_opt_(cbInBufferSize) PBYTE lpInBuffer,
                                       _In_ DWORD cbInBufferSize);
+#endif
+
+#if CLUSAPI_VERSION >= CLUSAPI_VERSION_NI
+/* Unlike Windows: lpszReason is not kept. Events name who asked. */
+DWORD WINAPI OnlineClusterGroupEx2(HGROUP hGroup, HNODE hDestinationNode, DWORD dwOnlineFlags,
+                                   PBYTE lpInBuffer, DWORD cbInBufferSize, LPCWSTR lpszReason);
+DWORD WINAPI OfflineClusterGroupEx2(HGROUP hGroup, DWORD dwOfflineFlags, PBYTE lpInBuffer,
+                                    DWORD cbInBufferSize, LPCWSTR lpszReason);
+DWORD WINAPI MoveClusterGroupEx2(HGROUP hGroup, HNODE hDestinationNode, DWORD dwMoveFlags,
+                                 PBYTE lpInBuffer, DWORD cbInBufferSize, LPCWSTR lpszReason);
+DWORD WINAPI OnlineClusterResourceEx2(HRESOURCE hResource, DWORD dwOnlineFlags, PBYTE lpInBuffer,
+                                      DWORD cbInBufferSize, LPCWSTR lpszReason);
+DWORD WINAPI OfflineClusterResourceEx2(HRESOURCE hResource, DWORD dwOfflineFlags, PBYTE lpInBuffer,
+                                       DWORD cbInBufferSize, LPCWSTR lpszReason);
 #endif
 
 #pragma GCC visibility pop

@@ -37,7 +37,7 @@
 #define CLUSAPI_RESOURCE_OFFLINE_IGNORE_RESOURCE_LOCKED_STATUS 0x00000001
 #define CLUSAPI_RESOURCE_OFFLINE_FORCE_WITH_TERMINATION 0x00000002
 #define CLUSAPI_RESOURCE_OFFLINE_DO_NOT_UPDATE_PERSISTENT_STATE 0x00000004
-/* Told to a resource's handler; not for callers. */
+/* A caller may add a reason to the flags. It has no effect. */
 #define CLUSAPI_RESOURCE_OFFLINE_REASON_NONE 0x00000000
 #define CLUSAPI_RESOURCE_OFFLINE_REASON_UNKNOWN 0x00000001
 #define CLUSAPI_RESOURCE_OFFLINE_REASON_MOVING 0x00000002
@@ -59,6 +59,12 @@
 #define CLUSAPI_NODE_RESUME_FAILBACK_STORAGE 0x00000001
 #define CLUSAPI_NODE_RESUME_FAILBACK_VMS 0x00000002
 #define CLUSAPI_NODE_RESUME_FAILBACK_PINNED_VMS_ONLY 0x00000004
+
+/* ------------------------------------------------------------ kinds of quorum */
+
+#define CLUS_NODE_MAJORITY_QUORUM 0
+#define CLUS_HYBRID_QUORUM 1024
+#define CLUS_LEGACY_QUORUM (4 * 1024 * 1024)
 
 /* --------------------------------------------------- StatusInformation bits */
 

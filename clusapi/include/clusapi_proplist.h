@@ -17,7 +17,7 @@
 #pragma GCC diagnostic push
 #pragma GCC diagnostic ignored "-Wpedantic"
 
-enum CLUSTER_PROPERTY_TYPE {
+typedef enum CLUSTER_PROPERTY_TYPE {
     CLUSPROP_TYPE_UNKNOWN = -1,
     CLUSPROP_TYPE_ENDMARK = 0,
     CLUSPROP_TYPE_LIST_VALUE = 1,
@@ -36,9 +36,9 @@ enum CLUSTER_PROPERTY_TYPE {
     CLUSPROP_TYPE_PARTITION_INFO_EX2 = 14,
     CLUSPROP_TYPE_STORAGE_DEVICE_ID_DESCRIPTOR = 15,
     CLUSPROP_TYPE_USER = 0x8000,
-};
+} CLUSTER_PROPERTY_TYPE;
 
-enum CLUSTER_PROPERTY_FORMAT {
+typedef enum CLUSTER_PROPERTY_FORMAT {
     CLUSPROP_FORMAT_UNKNOWN = 0,
     CLUSPROP_FORMAT_BINARY = 1,
     CLUSPROP_FORMAT_DWORD = 2,
@@ -55,10 +55,11 @@ enum CLUSTER_PROPERTY_FORMAT {
     CLUSPROP_FORMAT_VALUE_LIST = 13,
     CLUSPROP_FORMAT_PROPERTY_LIST = 14,
     CLUSPROP_FORMAT_USER = 0x8000,
-};
+} CLUSTER_PROPERTY_FORMAT;
 
 #define CLUSPROP_SYNTAX_VALUE(type, format) (((DWORD)(type) << 16) | (DWORD)(format))
 
+typedef DWORD CLUSTER_PROPERTY_SYNTAX;
 #define CLUSPROP_SYNTAX_ENDMARK 0x00000000U
 #define CLUSPROP_SYNTAX_NAME 0x00040003U
 #define CLUSPROP_SYNTAX_RESCLASS 0x00020002U
@@ -151,20 +152,39 @@ typedef struct CLUSPROP_SECURITY_DESCRIPTOR {
     };
 } CLUSPROP_SECURITY_DESCRIPTOR, *PCLUSPROP_SECURITY_DESCRIPTOR;
 
+#define CLUS_RESOURCE_CLASS_INFO_MEMBERS   \
+    __extension__ union {                  \
+        struct {                           \
+            union {                        \
+                DWORD dw;                  \
+                CLUSTER_RESOURCE_CLASS rc; \
+            };                             \
+            DWORD SubClass;                \
+        };                                 \
+        ULARGE_INTEGER li;                 \
+    }
+
 typedef struct CLUS_RESOURCE_CLASS_INFO {
-    __extension__ union {
-        struct {
-            DWORD rc; /* A CLUSTER_RESOURCE_CLASS. */
-            DWORD SubClass;
-        };
-        ULARGE_INTEGER li;
-    };
+    CLUS_RESOURCE_CLASS_INFO_MEMBERS;
 } CLUS_RESOURCE_CLASS_INFO, *PCLUS_RESOURCE_CLASS_INFO;
+
+typedef struct CLUSPROP_UNALIGNED CLUSPROP_RESOURCE_CLASS_INFO {
+    CLUSPROP_VALUE_MEMBERS;
+    CLUS_RESOURCE_CLASS_INFO_MEMBERS;
+} CLUSPROP_RESOURCE_CLASS_INFO, *PCLUSPROP_RESOURCE_CLASS_INFO;
 
 typedef struct CLUSPROP_RESOURCE_CLASS {
     CLUSPROP_VALUE_MEMBERS;
-    DWORD rc;
+    CLUSTER_RESOURCE_CLASS rc;
 } CLUSPROP_RESOURCE_CLASS, *PCLUSPROP_RESOURCE_CLASS;
+
+typedef union CLUSPROP_REQUIRED_DEPENDENCY {
+    CLUSPROP_VALUE Value;
+    CLUSPROP_RESOURCE_CLASS ResClass;
+    CLUSPROP_SZ ResTypeName;
+} CLUSPROP_REQUIRED_DEPENDENCY, *PCLUSPROP_REQUIRED_DEPENDENCY;
+
+#include "clusapi_storage.h"
 
 typedef struct CLUSPROP_LIST {
     DWORD nPropertyCount;
@@ -192,6 +212,13 @@ typedef union CLUSPROP_BUFFER_HELPER {
     PCLUSPROP_MULTI_SZ pMultiSzValue;
     PCLUSPROP_SECURITY_DESCRIPTOR pSecurityDescriptor;
     PCLUSPROP_RESOURCE_CLASS pResourceClassValue;
+    PCLUSPROP_RESOURCE_CLASS_INFO pResourceClassInfoValue;
+    PCLUSPROP_DISK_SIGNATURE pDiskSignatureValue;
+    PCLUSPROP_SCSI_ADDRESS pScsiAddressValue;
+    PCLUSPROP_DISK_NUMBER pDiskNumberValue;
+    PCLUSPROP_PARTITION_INFO pPartitionInfoValue;
+    PCLUSPROP_PARTITION_INFO_EX pPartitionInfoValueEx;
+    PCLUSPROP_REQUIRED_DEPENDENCY pRequiredDependencyValue;
     PCLUSPROP_FILETIME pFileTimeValue;
 } CLUSPROP_BUFFER_HELPER, *PCLUSPROP_BUFFER_HELPER;
 

@@ -36,6 +36,10 @@ typedef struct _HREGBATCHNOTIFICATION *HREGBATCHNOTIFICATION;
 
 /* ------------------------------------------------------------- enumerations */
 
+#define CLUSTER_INSTALLED 0x1
+#define CLUSTER_CONFIGURED 0x2
+#define CLUSTER_RUNNING 0x10
+
 typedef enum NODE_CLUSTER_STATE {
     ClusterStateNotInstalled = 0,
     ClusterStateNotConfigured = 1,
@@ -195,7 +199,9 @@ typedef enum CLUSTER_RESOURCE_ENUM {
 
 typedef enum CLUSTER_NODE_ENUM {
     CLUSTER_NODE_ENUM_NETINTERFACES = 1,
-    CLUSTER_NODE_ENUM_ALL = 1,
+    CLUSTER_NODE_ENUM_GROUPS = 2,
+    CLUSTER_NODE_ENUM_PREFERRED_GROUPS = 4,
+    CLUSTER_NODE_ENUM_ALL = 3,
 } CLUSTER_NODE_ENUM;
 
 typedef enum CLUSTER_NETWORK_ENUM {
@@ -291,6 +297,8 @@ typedef enum CLUSTER_QUORUM_VALUE {
     CLUSTER_QUORUM_LOST = 1,
 } CLUSTER_QUORUM_VALUE;
 
+typedef enum CLUSTER_QUORUM_TYPE { OperationalQuorum = 0, ModifyQuorum = 1 } CLUSTER_QUORUM_TYPE;
+
 /* Used only between a resource's handler and its monitor. */
 #define ClusterResourceCannotComeOnlineOnThisNode \
     ((CLUSTER_RESOURCE_STATE)(ClusterResourcePending - 1))
@@ -325,6 +333,8 @@ typedef struct CLUSTERVERSIONINFO {
 #define NT10_MAJOR_VERSION 9
 #define CLUSTER_MAKE_VERSION(major, minor) (((major) << 16) | (minor))
 #define CLUSTER_GET_MAJOR_VERSION(version) ((version) >> 16)
+#define CLUSTER_VERSION_FLAG_MIXED_MODE 1
+#define CLUSTER_GET_UPGRADE_VERSION(version) ((version)&0xFFFF)
 #define CLUSTER_GET_MINOR_VERSION(version) ((version)&0xFFFF)
 
 typedef struct _CLUSTER_CREATE_GROUP_INFO {

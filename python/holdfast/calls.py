@@ -51,6 +51,7 @@ KINDS = {
     "resource.list": Kind.READS,
     "resource.get": Kind.READS,
     "resource.logs": Kind.READS,
+    "resource.control": Kind.ACTS,
     "resource.create": Kind.COMMAND,
     "resource.delete": Kind.COMMAND,
     "resource.online": Kind.COMMAND,
@@ -70,6 +71,9 @@ KINDS = {
     "operation.get": Kind.READS,
     "type.list": Kind.READS,
     "type.get": Kind.READS,
+    "registry.get": Kind.READS,
+    "registry.read": Kind.READS,
+    "registry.write": Kind.COMMAND,
     "events.list": Kind.READS,
     "why.get": Kind.READS,
     "history.get": Kind.READS,
@@ -285,11 +289,13 @@ class GroupCalls(Family[Read, Changed]):
         *,
         properties: Mapping[str, Any] | None = None,
         preferred: Texts | None = None,
+        persistent: bool | None = None,
     ) -> Changed:
         return self._change("group.set", {
             "name": name,
             "properties": properties,
             "preferred": preferred,
+            "persistent": persistent,
         })
 
     def cancel(self, name: str) -> Changed:
@@ -340,6 +346,9 @@ class ResourceCalls(Family[Read, Changed]):
             "after_node": after_node,
             "stale": stale,
         })
+
+    def control(self, name: str, code: int, *, data: bytes | None = None) -> Changed:
+        return self._change("resource.control", {"name": name, "code": code, "data": data})
 
     def create(
         self,
@@ -422,11 +431,13 @@ class ResourceCalls(Family[Read, Changed]):
         *,
         properties: Mapping[str, Any] | None = None,
         possible: Texts | None = None,
+        persistent: bool | None = None,
     ) -> Changed:
         return self._change("resource.set", {
             "name": name,
             "properties": properties,
             "possible": possible,
+            "persistent": persistent,
         })
 
     def add_owner(self, name: str, node: str) -> Changed:
@@ -453,6 +464,17 @@ class TypeCalls(Family[Read, Changed]):
 
     def get(self, name: str, *, stale: bool | None = None) -> Read:
         return self._read("type.get", {"name": name, "stale": stale})
+
+
+class RegistryCalls(Family[Read, Changed]):
+    def get(self, key: str, *, data: bool | None = None, stale: bool | None = None) -> Read:
+        return self._read("registry.get", {"key": key, "data": data, "stale": stale})
+
+    def read(self, reads: Sequence[Any], *, stale: bool | None = None) -> Read:
+        return self._read("registry.read", {"reads": reads, "stale": stale})
+
+    def write(self, steps: Sequence[Any]) -> Changed:
+        return self._change("registry.write", {"steps": steps})
 
 
 class EventsCalls(Family[Read, Changed]):
@@ -610,6 +632,10 @@ class ClusterCalls(Family[Read, Changed]):
     @property
     def type(self) -> TypeCalls[Read, Changed]:
         return TypeCalls(self._read, self._change)
+
+    @property
+    def registry(self) -> RegistryCalls[Read, Changed]:
+        return RegistryCalls(self._read, self._change)
 
     @property
     def events(self) -> EventsCalls[Read, Changed]:

@@ -13,48 +13,104 @@ class Code(enum.IntEnum):
     ERROR_ACCESS_DENIED = 5
     ERROR_INVALID_HANDLE = 6
     ERROR_NOT_ENOUGH_MEMORY = 8
+    ERROR_INVALID_BLOCK = 9
+    ERROR_BAD_FORMAT = 11
+    ERROR_INVALID_ACCESS = 12
     ERROR_INVALID_DATA = 13
     ERROR_OUTOFMEMORY = 14
+    ERROR_INVALID_DRIVE = 15
+    ERROR_NO_MORE_FILES = 18
     ERROR_NOT_READY = 21
     ERROR_CRC = 23
+    ERROR_BAD_LENGTH = 24
     ERROR_GEN_FAILURE = 31
+    ERROR_SHARING_VIOLATION = 32
+    ERROR_HANDLE_EOF = 38
     ERROR_NOT_SUPPORTED = 50
+    ERROR_BAD_NETPATH = 53
     ERROR_SHARING_PAUSED = 70
+    ERROR_FILE_EXISTS = 80
     ERROR_INVALID_PARAMETER = 87
+    ERROR_BROKEN_PIPE = 109
     ERROR_OPEN_FAILED = 110
+    ERROR_BUFFER_OVERFLOW = 111
     ERROR_DISK_FULL = 112
     ERROR_INVALID_TARGET_HANDLE = 114
     ERROR_CALL_NOT_IMPLEMENTED = 120
+    ERROR_SEM_TIMEOUT = 121
     ERROR_INSUFFICIENT_BUFFER = 122
     ERROR_INVALID_NAME = 123
+    ERROR_MOD_NOT_FOUND = 126
+    ERROR_PROC_NOT_FOUND = 127
     ERROR_DIR_NOT_EMPTY = 145
+    ERROR_BAD_ARGUMENTS = 160
+    ERROR_BAD_PATHNAME = 161
     ERROR_BUSY = 170
     ERROR_ALREADY_EXISTS = 183
+    ERROR_ENVVAR_NOT_FOUND = 203
     ERROR_FILENAME_EXCED_RANGE = 206
+    ERROR_NO_DATA = 232
     ERROR_MORE_DATA = 234
     WAIT_TIMEOUT = 258
     ERROR_NO_MORE_ITEMS = 259
+    ERROR_NOT_OWNER = 288
+    ERROR_TOO_MANY_POSTS = 298
+    ERROR_MR_MID_NOT_FOUND = 317
+    ERROR_INVALID_ADDRESS = 487
+    ERROR_ARITHMETIC_OVERFLOW = 534
     ERROR_OPERATION_ABORTED = 995
+    ERROR_IO_INCOMPLETE = 996
     ERROR_IO_PENDING = 997
+    ERROR_NOACCESS = 998
+    ERROR_CAN_NOT_COMPLETE = 1003
+    ERROR_INVALID_FLAGS = 1004
+    ERROR_BADDB = 1009
+    ERROR_BADKEY = 1010
+    ERROR_CANTOPEN = 1011
+    ERROR_CANTREAD = 1012
+    ERROR_CANTWRITE = 1013
+    ERROR_KEY_DELETED = 1018
+    ERROR_KEY_HAS_CHILDREN = 1020
+    ERROR_CHILD_MUST_BE_VOLATILE = 1021
     ERROR_SERVICE_REQUEST_TIMEOUT = 1053
+    ERROR_SERVICE_ALREADY_RUNNING = 1056
+    ERROR_SERVICE_DISABLED = 1058
     ERROR_CIRCULAR_DEPENDENCY = 1059
+    ERROR_SERVICE_DOES_NOT_EXIST = 1060
     ERROR_SERVICE_NOT_ACTIVE = 1062
+    ERROR_EXCEPTION_IN_SERVICE = 1064
+    ERROR_SERVICE_SPECIFIC_ERROR = 1066
     ERROR_PROCESS_ABORTED = 1067
+    ERROR_SERVICE_NEVER_STARTED = 1077
+    ERROR_NO_UNICODE_TRANSLATION = 1113
     ERROR_SHUTDOWN_IN_PROGRESS = 1115
     ERROR_IO_DEVICE = 1117
     ERROR_NOT_FOUND = 1168
+    ERROR_NO_MATCH = 1169
+    ERROR_INVALID_COMPUTERNAME = 1210
+    ERROR_NO_NETWORK = 1222
     ERROR_CANCELLED = 1223
     ERROR_CONNECTION_REFUSED = 1225
     ERROR_ADDRESS_ALREADY_ASSOCIATED = 1227
     ERROR_NETWORK_UNREACHABLE = 1231
     ERROR_HOST_UNREACHABLE = 1232
+    ERROR_REQUEST_ABORTED = 1235
     ERROR_CONNECTION_ABORTED = 1236
     ERROR_RETRY = 1237
     ERROR_INCORRECT_ADDRESS = 1241
+    ERROR_NOT_AUTHENTICATED = 1244
+    ERROR_ALREADY_INITIALIZED = 1247
+    ERROR_PRIVILEGE_NOT_HELD = 1314
+    ERROR_LOGON_FAILURE = 1326
+    ERROR_NONE_MAPPED = 1332
+    ERROR_INVALID_SECURITY_DESCR = 1338
     ERROR_INTERNAL_ERROR = 1359
     ERROR_SPECIAL_GROUP = 1372
     ERROR_FILE_CORRUPT = 1392
+    ERROR_INVALID_INDEX = 1413
+    ERROR_NO_SYSTEM_RESOURCES = 1450
     ERROR_TIMEOUT = 1460
+    ERROR_DATATYPE_MISMATCH = 1629
     ERROR_UNSUPPORTED_TYPE = 1630
     RPC_S_INVALID_BINDING = 1702
     RPC_S_UNKNOWN_IF = 1717
@@ -66,8 +122,13 @@ class Code(enum.IntEnum):
     RPC_S_UNKNOWN_AUTHN_SERVICE = 1747
     EPT_S_NOT_REGISTERED = 1753
     RPC_X_SS_IN_NULL_CONTEXT = 1775
+    ERROR_INVALID_USER_BUFFER = 1784
+    ERROR_INVALID_DATATYPE = 1804
     ERROR_NOT_ENOUGH_QUOTA = 1816
     RPC_S_SEC_PKG_ERROR = 1825
+    ERROR_EMPTY = 4306
+    ERROR_RESOURCE_NOT_PRESENT = 4316
+    ERROR_INVALID_OPERATION = 4317
     ERROR_DEPENDENT_RESOURCE_EXISTS = 5001
     ERROR_DEPENDENCY_NOT_FOUND = 5002
     ERROR_DEPENDENCY_ALREADY_EXISTS = 5003
@@ -279,48 +340,104 @@ TEXTS = {
     5: "access denied",
     6: "the handle is closed or not one of this kind",
     8: "not enough memory",
+    9: "the address of the memory is not valid",
+    11: "the format is wrong",
+    12: "the kind of access is not valid",
     13: "invalid data",
     14: "out of memory",
+    15: "there is no such drive",
+    18: "there are no more files",
     21: "not ready yet",
     23: "a checksum does not match: the data has rotted",
+    24: "the length is wrong",
     31: "a call to the system failed",
+    32: "another process uses the file",
+    38: "the end of the file was reached",
     50: "not supported",
+    53: "the network path was not found",
     70: "the node is paused, or cannot read and write the cluster's state now",
+    80: "the file exists already",
     87: "a parameter is wrong",
+    109: "the other end of the pipe is closed",
     110: "a file could not be opened",
+    111: "the name is too long for the buffer",
     112: "the disk is full",
     114: "the target is the node itself",
     120: "this call is not implemented",
+    121: "the wait took longer than it may",
     122: "the buffer is too small",
     123: "the name is not valid",
+    126: "the library was not found",
+    127: "the function was not found",
     145: "it is not empty",
+    160: "an argument is wrong",
+    161: "the path is not valid",
     170: "it is in use",
     183: "it exists already",
+    203: "there is no such environment variable",
     206: "a file name is too long",
+    232: "there is no data",
     234: "there is more data than the buffer holds",
     258: "nothing happened in the time given",
     259: "there are no more items",
+    288: "the caller does not own the mutex",
+    298: "the semaphore would exceed its maximum",
+    317: "there is no text for this message number",
+    487: "the address is not valid",
+    534: "the result is too large for its type",
     995: "the operation was ended before it was done",
+    996: "the operation has not ended yet",
     997: "accepted and going on",
+    998: "the memory cannot be accessed",
+    1003: "the function cannot be completed",
+    1004: "the flags are not valid",
+    1009: "the registry is corrupt",
+    1010: "the registry key is not valid",
+    1011: "the registry key cannot be opened",
+    1012: "the registry key cannot be read",
+    1013: "the registry key cannot be written",
+    1018: "the registry key was deleted",
+    1020: "the registry key has subkeys",
+    1021: "a subkey of a volatile key must be volatile",
     1053: "the service did not answer in time",
+    1056: "the service is running already",
+    1058: "the service is disabled",
     1059: "the dependency would close a circle",
+    1060: "there is no such service",
     1062: "the service is not running",
+    1064: "the service failed while it handled a request",
+    1066: "the service returned an error code of its own",
     1067: "the process ended unexpectedly",
+    1077: "the service has not been started",
+    1113: "a character is not valid in the encoding",
     1115: "it is shutting down",
     1117: "the device reported an error",
     1168: "not found",
+    1169: "nothing matches",
+    1210: "the name of the computer is not valid",
+    1222: "there is no network",
     1223: "cancelled",
     1225: "the connection was refused",
     1227: "the address belongs to another endpoint already",
     1231: "the network cannot be reached",
     1232: "the host cannot be reached",
+    1235: "the request was aborted",
     1236: "the connection broke",
     1237: "it did not work now and may later",
     1241: "this machine does not have that address",
+    1244: "the user is not authenticated",
+    1247: "it is initialized already",
+    1314: "the caller lacks a privilege",
+    1326: "the user name or the password is wrong",
+    1332: "there is no such account",
+    1338: "the security descriptor is not valid",
     1359: "an error inside Holdfast",
     1372: "not allowed on a group of the system",
     1392: "a file is corrupt",
+    1413: "the index is not valid",
+    1450: "the system lacks resources",
     1460: "it took longer than it may",
+    1629: "the data has the wrong type",
     1630: "data of this type is not supported",
     1702: "the connection is no longer valid",
     1717: "the other side does not speak this protocol",
@@ -332,8 +449,13 @@ TEXTS = {
     1747: "the way of authentication is unknown",
     1753: "the cluster service does not run there",
     1775: "the server does not know the handle",
+    1784: "the buffer is not valid",
+    1804: "the type of the data is not valid",
     1816: "the cluster's state is as large as it may be",
     1825: "authentication failed",
+    4306: "it is empty",
+    4316: "there is no such resource",
+    4317: "the operation is not valid",
     5001: "other resources depend on it",
     5002: "no such dependency",
     5003: "the dependency exists already",

@@ -57,8 +57,6 @@ Test(cluster, opens_by_the_path_of_a_socket)
 
 Test(cluster, a_name_that_is_no_address_is_refused)
 {
-    cr_expect_null(OpenCluster(L""));
-    cr_expect_eq(GetLastError(), ERROR_INVALID_PARAMETER);
     cr_expect_null(OpenCluster(L"host:port"));
     cr_expect_eq(GetLastError(), ERROR_INVALID_PARAMETER);
 }

@@ -39,7 +39,7 @@ Test(handle, one_that_was_closed_is_refused_everywhere)
     cr_expect_eq(GetLastError(), ERROR_INVALID_HANDLE);
     cr_expect_null(GetClusterFromGroup(group));
     cr_expect(CloseCluster(cluster));
-    cr_expect_not(CloseCluster(cluster));
+    cr_expect(CloseCluster(cluster), "it returns TRUE for anything, as on Windows");
     cr_expect_null(OpenClusterGroup(cluster, L"DemoGroup"));
     cr_expect_eq(GetLastError(), ERROR_INVALID_HANDLE);
     cr_expect_eq(fake_call_count(node), calls);
@@ -52,7 +52,7 @@ Test(handle, one_of_another_kind_is_refused)
     cr_assert_not_null(n1);
     cr_expect_eq(OfflineClusterGroup((HGROUP)n1), ERROR_INVALID_HANDLE);
     cr_expect_eq(OfflineClusterGroup((HGROUP)cluster), ERROR_INVALID_HANDLE);
-    cr_expect_not(CloseCluster((HCLUSTER)n1));
+    CloseCluster((HCLUSTER)n1); /* It stays open. */
     cr_expect_null(OpenClusterGroup((HCLUSTER)n1, L"DemoGroup"));
     cr_expect(CloseClusterNode(n1));
     cr_expect(CloseCluster(cluster));
@@ -70,7 +70,7 @@ Test(handle, pointers_and_made_up_numbers_are_refused)
     HCLUSTER cluster = OpenCluster(NULL);
     for (unsigned i = 0; i < ARRAYSIZE(none); i++) {
         cr_expect_eq(OfflineClusterGroup(none[i]), ERROR_INVALID_HANDLE);
-        cr_expect_not(CloseCluster(none[i]));
+        cr_expect_not(CloseClusterGroup(none[i]));
         cr_expect_eq(GetClusterNodeState(none[i]), ClusterNodeStateUnknown);
     }
     cr_expect(CloseCluster(cluster));

@@ -63,6 +63,9 @@ Test(resource, changes_name_their_method)
         ERROR_SUCCESS);
     cr_expect_str_eq(last_call().method, "resource.offline");
     cr_expect_eq(last_call().flags, 2);
+    cr_expect_eq(FailClusterResource(web), ERROR_RESMON_INVALID_STATE);
+    fake_lock(n1)->state = ClusterResourceOnline;
+    fake_unlock(n1);
     cr_expect_eq(FailClusterResource(web), ERROR_SUCCESS);
     cr_expect_str_eq(last_call().method, "resource.fail");
     cr_expect_eq(DeleteClusterResource(web), ERROR_SUCCESS);
@@ -73,7 +76,7 @@ Test(resource, changes_name_their_method)
 Test(resource, creation_and_dependencies_name_what_they_are_about)
 {
     HGROUP group = OpenClusterGroup(cluster, L"DemoGroup");
-    unsigned first = fake_call_count(n1);
+    unsigned first = fake_call_count(n1) + 1; /* The name of the type is looked up before. */
     HRESOURCE made = CreateClusterResource(group, L"Web", L"dummy", 0);
     cr_assert_not_null(made);
     cr_expect_str_eq(fake_call(n1, first).method, "resource.create");

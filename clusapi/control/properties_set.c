@@ -1,0 +1,150 @@
+/* Sets the properties of properties.h. */
+#include "base/text.h"
+#include "clusapi/answer.h"
+#include "clusapi/control/properties.h"
+#include "clusapi/wide.h"
+
+static const char *const set_calls[HANDLE_KIND_COUNT] = {
+    [HANDLE_CLUSTER] = "cluster.set", [HANDLE_GROUP] = "group.set",
+    [HANDLE_NODE] = "node.set",       [HANDLE_RESOURCE] = "resource.set",
+    [HANDLE_NETWORK] = "network.set",
+};
+
+/* The properties of a caller's list that differ from what the subject has. */
+struct differences {
+    struct key_value *values;
+    unsigned count;
+};
+
+static bool is_same_kind(uint32_t a, uint32_t b)
+{
+    return a == b || (a == REG_SZ && b == REG_EXPAND_SZ);
+}
+
+/* Compare `list` with `present`. A common property must be there, with the same format. Whether a
+ * private property is right is for the cluster to say. */
+static uint32_t differences_find(struct proplist list, const struct proplist_builder *present,
+                                 enum property_set set, struct arena *a, struct differences *ret)
+{
+    struct proplist have = wide_list_of(present);
+    struct proplist_property wanted, had;
+
+    *ret = (struct differences){arena_alloc(a, (list.count_left + 1) * sizeof *ret->values), 0};
+    while (proplist_next(&list, &wanted)) {
+        struct key_value v = key_value_of_property(proplist_name(&wanted, a), &wanted.value);
+        bool known = proplist_find(&have, v.name, &had) == ERROR_SUCCESS;
+        bool fits = known && is_same_kind(key_value_of_property("", &had.value).type, v.type);
+
+        if (set == PROPERTIES_COMMON && !fits)
+            return ERROR_INVALID_PARAMETER;
+        if (!fits || had.value.len != v.len || memcmp(had.value.data, v.data, v.len) != 0)
+            ret->values[ret->count++] = v;
+    }
+    return ERROR_SUCCESS;
+}
+
+/* Write a value as the cluster takes properties; false if it has no such form. */
+static bool property_encode(const struct key_value *v, struct sink *s, struct arena *a)
+{
+    const struct proplist_value multi = {PROPLIST_MULTI_SZ, (uint32_t)v->len, v->data,
+                                         PROPLIST_WCHAR};
+    const char *const *strings = NULL;
+    size_t count = 0;
+
+    sink_str(s, v->name);
+    if (v->type == REG_DWORD) {
+        sink_uint(s, key_value_dword(v, 0));
+    } else if (v->type == REG_MULTI_SZ) {
+        proplist_value_multi_sz(&multi, a, &strings, &count);
+        sink_array(s, (uint32_t)count);
+        for (size_t i = 0; i < count; i++)
+            sink_str(s, strings[i]);
+    } else {
+        sink_str(s, key_value_text(v, "", a));
+    }
+    return v->type != REG_BINARY && v->type != REG_QWORD;
+}
+
+/* Add `d` to `more`, as the parameters of a `set` call. */
+static uint32_t settings_encode(struct subject *of, enum property_set set, struct differences d,
+                                struct params *more)
+{
+    const struct value *common = value_get(of->type.description, "common");
+
+    for (unsigned i = 0; set == PROPERTIES_COMMON && i < d.count; i++) {
+        if (!name_equal(d.values[i].name, "PersistentState"))
+            continue;
+        if (key_value_dword(&d.values[i], 0) > 1)
+            return ERROR_INVALID_PARAMETER;
+        sink_bool(params_add(more, "persistent"), key_value_dword(&d.values[i], 0) == 1);
+        d.values[i] = d.values[--d.count];
+        break;
+    }
+    struct sink *s = params_add(more, "properties");
+    sink_map(s, d.count);
+    for (unsigned i = 0; i < d.count; i++) {
+        if (!property_encode(&d.values[i], s, of->arena))
+            return ERROR_INVALID_PARAMETER;
+        /* The cluster has one list for both sets, and would set the common property. */
+        for (uint32_t j = 0; set == PROPERTIES_PRIVATE && j < answer_count(common); j++)
+            if (name_equal(answer_text_at(common, j), d.values[i].name))
+                return ERROR_INVALID_PARAMETER;
+    }
+    return ERROR_SUCCESS;
+}
+
+static uint32_t object_set(struct subject *of, enum property_set set, struct differences d,
+                           bool only_check)
+{
+    const struct object o = {
+        .handled.kind = of->kind,
+        .session = of->session,
+        .name = of->kind != HANDLE_CLUSTER
+                    ? arena_printf(of->arena, "%s", answer_text(of->answer, "name"))
+                    : NULL,
+        .id = value_number(of->answer, "id")};
+    struct params more;
+    struct call call = {.method = set_calls[of->kind], .more = &more};
+
+    params_init(&more);
+    uint32_t code = settings_encode(of, set, d, &more);
+    if (code == ERROR_SUCCESS)
+        code = only_check ? object_rehearse(&o, &call) : object_send(&o, &call);
+    params_release(&more);
+    return only_check && code == ERROR_RESOURCE_PROPERTIES_STORED ? ERROR_SUCCESS : code;
+}
+
+/* Write `d` to the registry. A value without bytes deletes its property. */
+static uint32_t key_set(struct subject *of, const char *key, struct differences d)
+{
+    struct key_step *steps = arena_alloc(of->arena, d.count * sizeof *steps);
+
+    for (unsigned i = 0; i < d.count; i++)
+        steps[i] = d.values[i].len > 0
+                       ? (struct key_step){"set", key, d.values[i]}
+                       : (struct key_step){"delete", key, {.name = d.values[i].name}};
+    return store_write(of->session, steps, d.count, NULL);
+}
+
+uint32_t properties_set(struct subject *of, enum property_set set, struct proplist list,
+                        bool only_check)
+{
+    struct proplist_builder present;
+    struct differences d = {0};
+
+    proplist_builder_init(&present, PROPLIST_WCHAR);
+    uint32_t code = properties_get(of, set, &present);
+    if (code == ERROR_SUCCESS)
+        code = differences_find(list, &present, set, of->arena, &d);
+    proplist_builder_release(&present);
+    if (code != ERROR_SUCCESS || d.count == 0)
+        return code;
+
+    if (set == PROPERTIES_PRIVATE && of->kind != HANDLE_RESOURCE)
+        return only_check ? ERROR_SUCCESS : key_set(of, properties_key(of), d);
+    if (of->kind != HANDLE_NONE)
+        return object_set(of, set, d, only_check);
+    if (of->type.agent == NULL)
+        return ERROR_RESOURCE_PROPERTY_UNCHANGEABLE;
+    return only_check ? ERROR_SUCCESS : key_set(of, key_path_of_type(of->type.name, of->arena), d);
+}

@@ -1,0 +1,64 @@
+/* The functions of clusapi_left_out.h and resapi_left_out.h. A call may pass more arguments than
+ * its function reads, so each of them is a name for one of two functions without parameters. This
+ * file therefore must not see their declarations. */
+#include "base/error.h"
+
+#include <windows.h>
+
+static DWORD refuse_by_code(void)
+{
+    return ERROR_CALL_NOT_IMPLEMENTED;
+}
+
+/* The result is NULL for a handle, and FALSE for a BOOL. */
+static DWORD_PTR refuse_by_last_error(void)
+{
+    SetLastError(ERROR_CALL_NOT_IMPLEMENTED);
+    return 0;
+}
+
+#define BY_CODE(name) DWORD name(void) __attribute__((alias("refuse_by_code")))
+#define BY_LAST_ERROR(name) DWORD_PTR name(void) __attribute__((alias("refuse_by_last_error")))
+
+#pragma GCC visibility push(default)
+
+BY_LAST_ERROR(CreateCluster);
+BY_LAST_ERROR(AddClusterNode);
+BY_CODE(DestroyCluster);
+BY_CODE(SetClusterName);
+BY_CODE(SetClusterNetworkPriorityOrder);
+BY_CODE(ClusterUpgradeFunctionalLevel);
+BY_CODE(BackupClusterDatabase);
+BY_CODE(RestoreClusterDatabase);
+BY_CODE(SetClusterServiceAccountPassword);
+BY_CODE(ClusterRegGetKeySecurity);
+BY_CODE(ClusterRegSetKeySecurity);
+BY_CODE(ClusterResourceControlAsUser);
+BY_CODE(ClusterResourceTypeControlAsUser);
+BY_CODE(AddResourceToClusterSharedVolumes);
+BY_CODE(RemoveResourceFromClusterSharedVolumes);
+BY_CODE(IsFileOnClusterSharedVolume);
+BY_LAST_ERROR(ClusterIsPathOnSharedVolume);
+BY_LAST_ERROR(ClusterGetVolumePathName);
+BY_LAST_ERROR(ClusterGetVolumeNameForVolumeMountPoint);
+BY_CODE(ClusterPrepareSharedVolumeForBackup);
+BY_CODE(ClusterClearBackupStateForSharedVolume);
+BY_CODE(AddClusterGroupDependency);
+BY_CODE(RemoveClusterGroupDependency);
+BY_CODE(SetGroupDependencyExpression);
+
+BY_CODE(ResUtilStartResourceService);
+BY_CODE(ResUtilVerifyResourceService);
+BY_CODE(ResUtilStopResourceService);
+BY_CODE(ResUtilVerifyService);
+BY_CODE(ResUtilStopService);
+BY_CODE(ResUtilSetResourceServiceEnvironment);
+BY_CODE(ResUtilRemoveResourceServiceEnvironment);
+BY_CODE(ResUtilSetResourceServiceStartParameters);
+BY_CODE(ResUtilSetResourceServiceStartParametersEx);
+BY_CODE(ResUtilTerminateServiceProcessFromResDll);
+BY_LAST_ERROR(ResUtilGetEnvironmentWithNetName);
+BY_CODE(ResUtilFreeEnvironment);
+BY_CODE(ResUtilFindDependentDiskResourceDriveLetter);
+
+#pragma GCC visibility pop
