@@ -8,6 +8,7 @@
 #include "groupmgr/rules/wanted_state.h"
 #include "groupmgr/state/dependency.h"
 #include "groupmgr/state/digest.h"
+#include "groupmgr/state/level.h"
 #include "groupmgr/state/predicates.h"
 #include "groupmgr/state/record.h"
 #include "groupmgr/state/refuse.h"
@@ -157,8 +158,12 @@ static void take_down(struct cluster *c, struct resource_record *r, bool termina
             resource_note(c, d, CAUSE_REQUESTED_OFFLINE);
         }
     }
-    if (r->resource.state == RESOURCE_FAILED)
-        resource_enter(c, r, RESOURCE_OFFLINE, CAUSE_REQUESTED_OFFLINE);
+    if (r->resource.state != RESOURCE_FAILED)
+        return;
+    resource_enter(c, r, RESOURCE_OFFLINE, CAUSE_REQUESTED_OFFLINE);
+    /* The group may be idle now, and so parked: another node may take it. */
+    if (c->level >= LOOK_AGAIN_LEVEL && !node_can_host(g->owner))
+        room_freed(c);
 }
 
 uint32_t apply_resource_offline(struct cluster *c, const struct command *cmd, struct reply *reply)
