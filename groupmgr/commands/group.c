@@ -110,6 +110,19 @@ uint32_t apply_group_delete(struct cluster *c, const struct command *cmd, struct
     return 0;
 }
 
+static void group_configure(struct cluster *c, struct group_record *g, const struct command *cmd)
+{
+    group_unindex(c, g);
+    if (cmd->settings.has_owners)
+        preferred_set(c, &g->group, &cmd->settings.owners);
+    commons_set(c, OBJECT_GROUP, &g->group, &cmd->settings.properties);
+    group_index(c, g);
+    failback_replan(c, g);
+    group_configured(c, g);
+    /* If the group waits for room, its new priority, preferred owners or needs may let it in. */
+    room_need_less(c, g);
+}
+
 uint32_t apply_group_set(struct cluster *c, const struct command *cmd, struct reply *reply)
 {
     struct group_record *g = find_group_by_name(c, cmd->name);
@@ -126,16 +139,8 @@ uint32_t apply_group_set(struct cluster *c, const struct command *cmd, struct re
     if (code != 0)
         return code;
     persistent_set_group(c, g, cmd);
-    group_unindex(c, g);
-    if (cmd->settings.has_owners)
-        preferred_set(c, &g->group, &cmd->settings.owners);
-    commons_set(c, OBJECT_GROUP, &g->group, &cmd->settings.properties);
-    group_index(c, g);
-    failback_replan(c, g);
-    group_configured(c, g);
-    /* If the group waits for room, its new priority, preferred owners or needs may let it in. */
     if (!persistent_is_all(cmd))
-        room_need_less(c, g);
+        group_configure(c, g, cmd);
     group_note(c, g, CAUSE_CONFIGURED, settings_text(c, cmd, &(struct phrase){0}));
     return 0;
 }

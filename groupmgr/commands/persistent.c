@@ -53,7 +53,8 @@ static void finish(struct cluster *c, struct group_record *g)
     /* A group that is neither wanted nor running needs no room, so a node may take it now. */
     if (!group_is_wanted(g) && !group_runs(g))
         room_need_less(c, g);
-    group_touch(c, g, CAUSE_CONFIGURED);
+    preempted_update(c, g);
+    digest_touch(c, &g->tracked);
 }
 
 void persistent_set_group(struct cluster *c, struct group_record *g, const struct command *cmd)

@@ -9,8 +9,8 @@
 /* Check `cmd->settings.persistent` for `g`, or for a resource of it: 0, or refuses. */
 uint32_t persistent_check(const struct cluster *c, const struct group_record *g,
                           const struct command *cmd, struct reply *reply);
-/* Return whether the command sets nothing else. Such a command must not make a Failed group look
- * for another node, as other settings do. */
+/* Return whether the command sets nothing else. Such a command must not make groups look for
+ * other nodes or for room, as other settings do. */
 bool persistent_is_all(const struct command *cmd);
 /* Set it, if the command gives it. The setting of a group replaces those of its resources, as an
  * online or offline of the group does. */
