@@ -192,6 +192,10 @@ bool explain_busy(struct cli *cli, uint32_t code);
  * `call`. Returns an enum cli_exit. */
 int cli_change(struct cli *cli, struct call *call, int status, const struct change *change);
 
+/* Make the call `method` with the operand and the PROP=VALUE words of the command line, and report
+ * its result. `kind` and `name` are as in struct change. */
+int cli_set_properties(struct cli *cli, const char *method, const char *kind, const char *name);
+
 /* Read the output of `resource`: the last `lines` lines or, if `after` is an earlier answer, what
  * is new since then. `node` is the node to read from; NULL: where the resource runs or ran last.
  * *ret has node, text and next. */

@@ -91,6 +91,9 @@ void candidates_of_kind(const struct candidates *c, enum word_kind kind)
     case WORD_NODE:
         take_each(c, ask(c, "node.list", NULL), "name");
         break;
+    case WORD_NETWORK:
+        take_each(c, ask(c, "network.list", NULL), "name");
+        break;
     case WORD_TYPE:
         list = ask(c, "type.list", NULL);
         take_each(c, list, "name");
@@ -201,6 +204,8 @@ void candidates_properties(const struct candidates *c)
         object = ask(c, "cluster.get", NULL);
     else if (strcmp(cli->noun, "node") == 0)
         object = ask(c, "node.get", cli->operand);
+    else if (strcmp(cli->noun, "network") == 0)
+        object = ask(c, "network.get", cli->operand);
     else if (strcmp(cli->noun, "resource") == 0)
         object = ask(c, "resource.get", resource_plain_name(cli->operand));
     else

@@ -277,7 +277,7 @@ int run_node_evict(struct cli *cli)
             .kind = "node", .name = cli->operand, .doing = "being evicted", .done = "evicted"});
 }
 
-static int set_properties(struct cli *cli, const char *method, const char *kind, const char *name)
+int cli_set_properties(struct cli *cli, const char *method, const char *kind, const char *name)
 {
     struct call call;
     int status;
@@ -294,7 +294,7 @@ static int set_properties(struct cli *cli, const char *method, const char *kind,
 
 int run_node_set(struct cli *cli)
 {
-    return set_properties(cli, "node.set", "node", cli->operand);
+    return cli_set_properties(cli, "node.set", "node", cli->operand);
 }
 
 int run_cluster_update_level(struct cli *cli)
@@ -318,5 +318,5 @@ int run_cluster_update_level(struct cli *cli)
 
 int run_cluster_set(struct cli *cli)
 {
-    return set_properties(cli, "cluster.set", "the", "cluster");
+    return cli_set_properties(cli, "cluster.set", "the", "cluster");
 }

@@ -45,6 +45,7 @@ enum word_kind {
     WORD_GROUP,
     WORD_RESOURCE,
     WORD_NODE,
+    WORD_NETWORK,
     WORD_TYPE,
     WORD_FILE,
     WORD_NEW_GROUP,    /* A name that does not exist yet. */
@@ -325,6 +326,10 @@ int run_access_remove(struct cli *cli);
 int run_access_revoke(struct cli *cli);
 int run_cluster_secure(struct cli *cli);
 int run_whoami(struct cli *cli);
+int run_network_list(struct cli *cli);
+int run_network_show(struct cli *cli);
+int run_network_set(struct cli *cli);
+int run_network_rename(struct cli *cli);
 int run_registry_get(struct cli *cli);
 int run_registry_set(struct cli *cli);
 int run_registry_delete(struct cli *cli);

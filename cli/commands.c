@@ -421,6 +421,15 @@ const struct command commands[] = {
     {"logout", NULL, "remove a login's key from this machine", WORD_NONE, REST_NEW_NAME, 0, 0, NULL,
      run_logout},
 
+    {"network", "list", "the networks that the nodes are in", WORD_NONE, REST_NONE,
+     OPTION_BIT(STALE), 0, NULL, run_network_list},
+    {"network", "show", "one network with its interfaces", WORD_NETWORK, REST_NONE,
+     OPTION_BIT(STALE), 0, NULL, run_network_show},
+    {"network", "set", "change properties of a network", WORD_NETWORK, REST_SETTINGS, 0, 0, NULL,
+     run_network_set},
+    {"network", "rename", "give a network another name", WORD_NETWORK, REST_ONE_NAME, 0, 0, NULL,
+     run_network_rename},
+
     {"registry", "get", "subkeys and values of a key of the cluster registry", WORD_NONE, REST_KEY,
      OPTION_BIT(STALE), 0, registry_notes, run_registry_get},
     {"registry", "set", "store a text or a number, and create its key", WORD_NONE, REST_KEY_VALUE,

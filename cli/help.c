@@ -12,6 +12,7 @@ static const char *operand_text(enum word_kind kind)
     switch (kind) {
     case WORD_GROUP:
     case WORD_NODE:
+    case WORD_NETWORK:
     case WORD_NEW_GROUP:
     case WORD_ACCESS:
         return " NAME";

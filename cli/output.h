@@ -202,6 +202,8 @@ bool status_quorum_is_lost(const struct value *status);
 void show_node_table(const struct cli *cli, struct arena *a, const struct value *nodes);
 void show_group_table(const struct cli *cli, struct arena *a, const struct value *groups);
 void show_resource_table(const struct cli *cli, struct arena *a, const struct value *resources);
+/* Print an empty line and the table; nothing if there are no interfaces. */
+void show_interface_table(const struct cli *cli, struct arena *a, const struct value *interfaces);
 /* Warn of the nodes in the field `unanswered`, which could not be asked whom they have seen. */
 void show_unanswered(const struct cli *cli, struct arena *a, const struct value *answer);
 /* Print an event in one line; with --verbose also its command and candidates. */

@@ -52,6 +52,7 @@ static bool object_of(const char *noun, enum object_kind *ret)
         enum object_kind object;
     } objects[] = {{"cluster", OBJECT_CLUSTER},
                    {"node", OBJECT_NODE},
+                   {"network", OBJECT_NETWORK},
                    {"group", OBJECT_GROUP},
                    {"resource", OBJECT_RESOURCE}};
 

@@ -28,7 +28,8 @@ const char *text_event(const struct cli *cli, struct arena *a, const struct valu
     if (strcmp(to, "?") == 0) /* An event of the cluster itself has no states. */
         return arena_printf(a, "%s  %s%s%s", object, cause,
                             text_if_known(a, ": ", text_field(a, event, "text")), by);
-    if (!value_is_str(value_get(event, "object"), "node"))
+    if (!value_is_str(value_get(event, "object"), "node") &&
+        !value_is_str(value_get(event, "object"), "interface")) /* Its name has the node. */
         node = text_field(a, event, "node");
     return arena_printf(
         a, "%s  %s%s%s%s%s%s", object, strcmp(from, to) != 0 ? arena_printf(a, "%s -> ", from) : "",

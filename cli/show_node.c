@@ -184,5 +184,6 @@ int run_node_show(struct cli *cli)
         pairs_add(&t, "trouble", text_field(a, node, "trouble"));
     table_print(&t, cli);
     table_release(&t);
+    show_interface_table(cli, a, value_get_array(node, "interfaces"));
     return CLI_DONE;
 }

@@ -145,6 +145,8 @@ static void take_all(const struct candidates *c, uint32_t code, const char *deta
         candidates_of_kind(c, WORD_RESOURCE);
     else if (code == ERROR_CLUSTER_NODE_NOT_FOUND)
         candidates_of_kind(c, WORD_NODE);
+    else if (code == ERROR_CLUSTER_NETWORK_NOT_FOUND)
+        candidates_of_kind(c, WORD_NETWORK);
     else if (code == ERROR_CLUSTER_RESOURCE_TYPE_NOT_FOUND)
         candidates_of_kind(c, WORD_TYPE);
     else if (code == ERROR_INVALID_PARAMETER && names_property(detail))

@@ -132,6 +132,9 @@ static command_handler *const handlers[COMMAND_KIND_END] = {
     [COMMAND_NODE_KEYS] = apply_node_keys,
     [COMMAND_CLUSTER_SECURE] = apply_cluster_secure,
     [COMMAND_REGISTRY_WRITE] = apply_registry_write,
+    [COMMAND_NODE_INTERFACES] = apply_node_interfaces,
+    [COMMAND_NETWORK_SET] = apply_network_set,
+    [COMMAND_NETWORK_RENAME] = apply_network_rename,
 };
 
 /* Settle groups in the order in which they were touched. Settling touches the group itself again

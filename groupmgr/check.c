@@ -16,6 +16,7 @@
 #include "groupmgr/state/dependency.h"
 #include "groupmgr/state/fence_device.h"
 #include "groupmgr/state/level.h"
+#include "groupmgr/state/network.h"
 #include "groupmgr/state/node_types.h"
 #include "groupmgr/state/predicates.h"
 #include "groupmgr/state/registry_store.h"
@@ -437,6 +438,8 @@ const char *cluster_fault(const struct cluster *c)
         fault = descriptions_fault(c);
     if (fault == NULL)
         fault = access_fault(c);
+    if (fault == NULL)
+        fault = networks_fault(c);
     if (fault == NULL)
         fault = registry_fault(c);
     if (fault != NULL)

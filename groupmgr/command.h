@@ -4,6 +4,7 @@
 
 #include "base/value.h"
 #include "groupmgr/access.h"
+#include "groupmgr/networks.h"
 #include "groupmgr/objects.h"
 #include "groupmgr/registry.h"
 
@@ -195,7 +196,7 @@ struct command {
             uint32_t flags;     /* Flags of the Ex calls. */
             struct instructions instructions;
         } operate;
-        struct { /* GROUP_RENAME, RESOURCE_RENAME. */
+        struct { /* GROUP_RENAME, RESOURCE_RENAME, NETWORK_RENAME. */
             const char *new_name;
         } rename;
         struct { /* RESOURCE_DEPEND, RESOURCE_UNDEPEND. */
@@ -275,6 +276,11 @@ struct command {
             struct name_list names; /* Ascending by strcmp(). None: see `same_as`. */
             uint64_t same_as;       /* Digest of the types that some node has already. */
         } node_types;
+        struct { /* NODE_INTERFACES. */
+            uint32_t node;
+            uint64_t incarnation;
+            struct interface_list list; /* All that the node has. */
+        } node_interfaces;
         struct { /* NODE_DOWN. */
             uint32_t node;
             uint64_t incarnation;

@@ -10,9 +10,9 @@ struct event {
     uint64_t stamp_ms;
     enum command_kind command;
     enum object_kind object;
-    uint64_t id;       /* Id of the node, group or resource. */
+    uint64_t id;       /* Id of the object. */
     char *name;        /* Name of the object; struct event_log says who owns it. */
-    uint32_t node;     /* Owner (of a group or resource), or the node itself. */
+    uint32_t node;     /* Owner (of a group, resource or interface), or the node itself. */
     uint32_t from, to; /* States of that kind of object; equal for other changes. */
     enum cause cause;
     uint32_t about;     /* The node that `cause` speaks of; 0: no node, or not known. */

@@ -21,6 +21,7 @@
 #include "groupmgr/command.h"
 #include "groupmgr/events.h"
 #include "groupmgr/fence_devices.h"
+#include "groupmgr/networks.h"
 #include "groupmgr/objects.h"
 #include "groupmgr/properties.h"
 #include "groupmgr/registry.h"
@@ -108,7 +109,7 @@ void cluster_apply(struct cluster *c, uint64_t stamp_ms, const struct command *c
                    struct reply *ret);
 
 /* Get the events of the last cluster_apply(), oldest first; `n` counts from 0. Every change of
- * state of any object is among them. */
+ * state of a node, group or resource is among them. */
 unsigned cluster_change_count(const struct cluster *c);
 const struct event *cluster_change(const struct cluster *c, unsigned n);
 /* Get the kept events, oldest first: position 0 to cluster_event_count() - 1. */

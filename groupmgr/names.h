@@ -216,6 +216,7 @@ enum cause {
     CAUSE_KEYS_CHANGED,   /* A node has other keys. */
     CAUSE_INVITED,
     CAUSE_INVITATION_REVOKED,
+    CAUSE_LINK_CHANGED, /* A node reports that an adapter has got or lost its link. */
     CAUSE_COUNT
 };
 /* True if `cause` says why a node lost its lease. */
@@ -297,6 +298,10 @@ enum command_kind {
     COMMAND_NODE_KEYS,
     COMMAND_CLUSTER_SECURE,
     COMMAND_REGISTRY_WRITE, /* Needs REGISTRY_LEVEL. */
+    /* The next three kinds need NETWORKS_LEVEL. */
+    COMMAND_NODE_INTERFACES, /* The interfaces that a node has. */
+    COMMAND_NETWORK_SET,
+    COMMAND_NETWORK_RENAME,
     COMMAND_KIND_END
 };
 const char *command_kind_name(enum command_kind k); /* "group-offline" */
@@ -341,6 +346,9 @@ enum placement_rule {
     PLACEMENT_FAILED_THERE, /* The group failed there lately, or later than on the chosen node. */
     /* Excluded. */
     PLACEMENT_TYPE_MISSING, /* The node lacks the type of a resource (value: its position). */
+    /* Possible, but another was better. Compared between PLACEMENT_NOT_TARGET and
+     * PLACEMENT_FAILED_THERE. */
+    PLACEMENT_LINK_FAILED, /* The node's interface for an address of the group is Failed. */
     PLACEMENT_RULE_COUNT
 };
 const char *placement_rule_name(enum placement_rule r); /* "anti-affinity" */

@@ -57,7 +57,14 @@ struct placement {
 
 struct cluster;
 
-enum object_kind { OBJECT_NODE = 1, OBJECT_GROUP, OBJECT_RESOURCE, OBJECT_CLUSTER };
+enum object_kind {
+    OBJECT_NODE = 1,
+    OBJECT_GROUP,
+    OBJECT_RESOURCE,
+    OBJECT_CLUSTER,
+    OBJECT_NETWORK, /* networks.h */
+    OBJECT_INTERFACE,
+};
 const char *object_kind_name(enum object_kind k); /* "group" */
 
 enum property_type { PROPERTY_SZ, PROPERTY_DWORD, PROPERTY_MULTI_SZ };
@@ -181,6 +188,8 @@ struct node {
     struct strings fence_levels;
     struct lapse lapse;
     const struct type_set *types; /* As the node last said; NULL: it has said nothing. */
+    struct net_interface **interfaces; /* By id: networks.h. */
+    unsigned interface_count;
     /* Common properties. */
     char *description;
     char *site, *rack;         /* Fault domains; "": none. */

@@ -8,6 +8,7 @@
 #include "groupmgr/state/common_property.h"
 #include "groupmgr/state/departed.h"
 #include "groupmgr/state/fields.h"
+#include "groupmgr/state/network.h"
 #include "groupmgr/state/node_types.h"
 #include "groupmgr/state/record.h"
 #include "groupmgr/state/registry_store.h"
@@ -57,7 +58,7 @@ static bool event_read(struct cluster *c, const struct value *v)
     e.index = read_uint(&r, "index", UINT64_MAX);
     e.stamp_ms = read_uint(&r, "stamp_ms", UINT64_MAX);
     e.command = (enum command_kind)read_uint(&r, "command", COMMAND_KIND_END - 1);
-    e.object = (enum object_kind)read_uint(&r, "object", OBJECT_CLUSTER);
+    e.object = (enum object_kind)read_uint(&r, "object", OBJECT_INTERFACE);
     e.id = read_uint(&r, "id", UINT64_MAX);
     e.name = (char *)read_str(&r, "name");
     e.node = read_u32(&r, "node");
@@ -143,7 +144,7 @@ static bool cluster_read_all(struct cluster *c, const struct value *v)
         !items_read(c, &r, "nodes", node_read) || !items_read(c, &r, "groups", group_read) ||
         !items_read(c, &r, "resources", resource_read) ||
         !type_sets_read(c, &r, value_get_array(v, "nodes")) || !descriptions_read(c, &r) ||
-        !access_read(c, &r) || !registry_read(c, &r) ||
+        !access_read(c, &r) || !networks_read(c, &r) || !registry_read(c, &r) ||
         !items_read(c, &r, "sessions", session_read) || !items_read(c, &r, "events", event_read))
         return false;
     accounts_make(c);

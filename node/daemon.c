@@ -106,6 +106,8 @@ static void open_core(struct daemon *d)
     d->pulse = pulse_open(&pulse);
     d->exposure = exposure_open(&d->loop, d->replica, d->peers, d->self);
     d->catalog = catalog_open(&d->loop, d->replica, d->relay, d->self);
+    d->interface_report = interface_report_open(&d->loop, d->replica, d->relay, d->self,
+                                                config_self(d->config)->address);
     d->fence = fence_open(&d->loop, d->replica, d->relay, d->pulse, d->members, d->self);
 }
 
@@ -266,6 +268,7 @@ void daemon_close(struct daemon *d)
     fence_close(d->fence); /* Before api_close(): fence_close() answers pending requests. */
     api_close(d->api);
     catalog_close(d->catalog);
+    interface_report_close(d->interface_report);
     pulse_close(d->pulse);
     members_close(d->members);
     key_announcer_close(d->key_announcer);
@@ -292,6 +295,7 @@ static void free_all(struct daemon *d)
     api_free(d->api);
     fence_free(d->fence);
     catalog_free(d->catalog);
+    interface_report_free(d->interface_report);
     exposure_free(d->exposure);
     pulse_free(d->pulse);
     members_free(d->members);

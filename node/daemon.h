@@ -17,6 +17,7 @@
 #include "node/exposure.h"
 #include "node/fence.h"
 #include "node/founding.h"
+#include "node/interface_report.h"
 #include "node/key_announcer.h"
 #include "node/keyring.h"
 #include "node/log_keeper.h"
@@ -77,6 +78,7 @@ struct daemon {
     struct fence *fence;
     struct exposure *exposure;
     struct catalog *catalog;
+    struct interface_report *interface_report;
     struct consensus *consensus;
     struct api *api;
     struct monitor *monitor;

@@ -264,6 +264,7 @@ static void on_joined(uint64_t incarnation, bool resumed, void *data)
     give_lease(d); /* The monitor needs it before any order. */
     executor_set_incarnation(d->executor, incarnation);
     catalog_on_state(d->catalog, incarnation);
+    interface_report_on_state(d->interface_report, incarnation);
     daemon_tell_status(d);
 }
 

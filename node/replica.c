@@ -319,7 +319,10 @@ static void log_changes(const struct replica *r)
          * second. `holdfast events` has them. */
         if (e->cause == CAUSE_CONFIGURED)
             continue;
-        if (e->object != OBJECT_CLUSTER) /* The cluster has neither a state nor a place. */
+        if (e->object == OBJECT_NETWORK)
+            snprintf(move, sizeof move, "%s -> %s, ", event_state_name(e, e->from),
+                     event_state_name(e, e->to));
+        else if (e->object != OBJECT_CLUSTER) /* The cluster has neither a state nor a place. */
             snprintf(move, sizeof move, "%s -> %s on %s, ", event_state_name(e, e->from),
                      event_state_name(e, e->to), n != NULL ? n->name : "-");
         log_info("state", "[%" PRIu64 "] %s %s: %s%s%s%s%s%s%s%s", e->index,

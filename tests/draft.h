@@ -26,6 +26,7 @@ struct draft {
     struct renewal_list renewals;
     struct report_list reports;
     struct registry_steps steps;
+    struct interface_list interfaces;
     struct author author;
     uint32_t key, next_key, token; /* Small numbers stand for them; 0: none. */
     uint32_t valid_s;
@@ -84,6 +85,7 @@ static inline void draft_take_object(const struct draft *d, struct command *cmd)
     case COMMAND_CLUSTER_SET:
     case COMMAND_NODE_SET:
     case COMMAND_FENCE_CREATE:
+    case COMMAND_NETWORK_SET:
         cmd->settings.properties = d->properties;
         cmd->settings.owners = d->names;
         cmd->settings.has_owners = d->has_names;
@@ -104,6 +106,7 @@ static inline void draft_take_object(const struct draft *d, struct command *cmd)
         break;
     case COMMAND_GROUP_RENAME:
     case COMMAND_RESOURCE_RENAME:
+    case COMMAND_NETWORK_RENAME:
         cmd->rename.new_name = d->other;
         break;
     case COMMAND_RESOURCE_DEPEND:
@@ -212,6 +215,11 @@ static inline void draft_take_cluster(const struct draft *d, struct command *cmd
         cmd->recover.highest_id = d->by;
         cmd->recover.epoch = d->epoch;
         cmd->recover.disk = d->disk;
+        break;
+    case COMMAND_NODE_INTERFACES:
+        cmd->node_interfaces.node = d->node;
+        cmd->node_interfaces.incarnation = d->incarnation;
+        cmd->node_interfaces.list = d->interfaces;
         break;
     case COMMAND_REGISTRY_WRITE:
         cmd->registry.steps = d->steps;

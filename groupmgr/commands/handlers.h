@@ -36,6 +36,10 @@ command_handler apply_node_leaving;
 command_handler apply_resource_maintenance;
 /* membership.c */
 command_handler apply_node_join, apply_node_removed;
+/* network_settings.c */
+command_handler apply_network_rename, apply_network_set;
+/* node_interfaces.c */
+command_handler apply_node_interfaces;
 /* node_life.c */
 command_handler apply_node_down, apply_node_ended, apply_node_up, apply_pulse;
 /* node_settings.c */

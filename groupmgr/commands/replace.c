@@ -7,6 +7,7 @@
 #include "groupmgr/state/access_list.h"
 #include "groupmgr/state/departed.h"
 #include "groupmgr/state/digest.h"
+#include "groupmgr/state/network.h"
 #include "groupmgr/state/node_types.h"
 #include "groupmgr/state/predicates.h"
 #include "groupmgr/state/refuse.h"
@@ -154,6 +155,7 @@ void node_replace(struct cluster *c, struct node_record *n, uint32_t next)
     memmove(&c->nodes[at], &c->nodes[at + 1], (c->node_count - at - 1) * sizeof c->nodes[0]);
     c->nodes[c->node_count - 1] = n;
     n->node.id = next;
+    networks_follow_id(n);
     timer_init(&n->quarantine, TIMER_QUARANTINE, next, n, &n->node.quarantined_until_ms);
     for (unsigned i = 0; i < c->node_count; i++) {
         id_replace(&c->nodes[i]->node.drain_target, old, next);

@@ -7,6 +7,7 @@
 #include "groupmgr/state/capacity.h"
 #include "groupmgr/state/decision.h"
 #include "groupmgr/state/level.h"
+#include "groupmgr/state/network.h"
 #include "groupmgr/state/predicates.h"
 #include "groupmgr/state/transition.h"
 #include "groupmgr/state/tried_nodes.h"
@@ -184,6 +185,8 @@ static void judge_points(struct judging *j, struct judged *one)
     points[PLACEMENT_AFFINITY] = class_list_others(&j->g->together, j->g, n);
     points[PLACEMENT_MORE_LOADED] = n->group_count + n->arriving;
     points[PLACEMENT_HIGHER_ID] = n->node.id;
+    /* This excludes no node: the report may be old, and the resource's driver has the last word. */
+    points[PLACEMENT_LINK_FAILED] = group_lacks_link(g, &n->node);
 }
 
 /* Return whether the value `a` is better than `b` in this point. */
@@ -193,11 +196,15 @@ static bool point_is_better(enum placement_rule point, uint32_t a, uint32_t b)
 }
 
 /* Get the first point in which two nodes differ. There always is one, since ids differ.
- * PLACEMENT_FAILED_THERE is compared second, although it is last in the enum. */
+ * PLACEMENT_LINK_FAILED and PLACEMENT_FAILED_THERE are compared second and third, although they are
+ * late in the enum. */
 static enum placement_rule first_difference(const struct judged *a, const struct judged *b)
 {
     enum placement_rule point = PLACEMENT_NOT_TARGET;
 
+    if (a->points[point] == b->points[point] &&
+        a->points[PLACEMENT_LINK_FAILED] != b->points[PLACEMENT_LINK_FAILED])
+        return PLACEMENT_LINK_FAILED;
     if (a->points[point] == b->points[point] &&
         a->points[PLACEMENT_FAILED_THERE] != b->points[PLACEMENT_FAILED_THERE])
         return PLACEMENT_FAILED_THERE;

@@ -6,6 +6,7 @@
 #include "groupmgr/state/common_property.h"
 #include "groupmgr/state/event.h"
 #include "groupmgr/state/fence_device.h"
+#include "groupmgr/state/network.h"
 #include "groupmgr/state/record.h"
 #include "groupmgr/state/registry_store.h"
 #include "groupmgr/state/type_descriptions.h"
@@ -35,6 +36,7 @@ void cluster_free(struct cluster *c)
     descriptions_release(c);
     access_release(c);
     registry_release(c);
+    networks_release(c);
     authorships_release(c);
     free(c->name);
     commons_release(OBJECT_CLUSTER, &c->settings);

@@ -4,6 +4,7 @@
 
 #include "groupmgr/state/author.h"
 #include "groupmgr/state/fields.h"
+#include "groupmgr/state/network.h"
 #include "groupmgr/state/record.h"
 #include "groupmgr/state/registry_store.h"
 
@@ -24,6 +25,7 @@ enum form {
     RENEWALS,
     REPORTS,
     STEPS,
+    INTERFACES,
     KEY,
     INVITATION,
     SECRETS
@@ -42,6 +44,7 @@ struct field {
              const char *: TEXT, struct instructions: BYTES, struct property_list: PROPERTIES,   \
              struct blob: BLOB, struct key_id: KEY, struct invitation_id: INVITATION,            \
              struct invitation_secrets: SECRETS, struct registry_steps: STEPS,                   \
+             struct interface_list: INTERFACES,                                                  \
              struct name_list: NAMES, struct renewal_list: RENEWALS, struct report_list: REPORTS)
 #define FIELD(key, member) {key, FORM_OF(member), offsetof(struct command, member)}
 #define CAUSE_FIELD(key, member) {key, CAUSE, offsetof(struct command, member)}
@@ -67,6 +70,7 @@ static const struct field *const fields_of[COMMAND_KIND_END] = {
     [COMMAND_CLUSTER_SET] = settings,
     [COMMAND_NODE_SET] = settings,
     [COMMAND_FENCE_CREATE] = settings,
+    [COMMAND_NETWORK_SET] = settings,
 
     [COMMAND_GROUP_ONLINE] = operate,
     [COMMAND_GROUP_OFFLINE] = operate,
@@ -162,6 +166,10 @@ static const struct field *const fields_of[COMMAND_KIND_END] = {
     [COMMAND_CLUSTER_SECURE] = FIELDS(FIELD("flags", secure.on)),
 
     [COMMAND_REGISTRY_WRITE] = FIELDS(FIELD("steps", registry.steps)),
+    [COMMAND_NODE_INTERFACES] = FIELDS(
+        FIELD("node", node_interfaces.node), FIELD("incarnation", node_interfaces.incarnation),
+        FIELD("interfaces", node_interfaces.list)),
+    [COMMAND_NETWORK_RENAME] = FIELDS(FIELD("other", rename.new_name)),
 };
 /* clang-format on */
 
@@ -221,6 +229,7 @@ static void member_write(struct field_writer *w, const struct field *f, const vo
     const struct renewal_list *renewals = member;
     const struct report_list *reports = member;
     const struct registry_steps *steps = member;
+    const struct interface_list *interfaces = member;
     const struct instructions *bytes = member;
     const struct blob *blob = member;
 
@@ -263,6 +272,10 @@ static void member_write(struct field_writer *w, const struct field *f, const vo
     case REPORTS:
         maps_write(w, f->key, reports->items, reports->count, sizeof *reports->items,
                    report_fields);
+        break;
+    case INTERFACES:
+        maps_write(w, f->key, interfaces->items, interfaces->count, sizeof *interfaces->items,
+                   interface_facts_fields);
         break;
     case STEPS:
         maps_write(w, f->key, steps->items, steps->count, sizeof *steps->items,
@@ -409,6 +422,8 @@ static bool member_read(struct field_reader *r, const struct field *f, struct ar
         return renewals_read(r, f->key, a, member);
     case REPORTS:
         return reports_read(r, f->key, a, member);
+    case INTERFACES:
+        return interface_list_read(r, f->key, a, member);
     case STEPS:
         return registry_steps_read(r, f->key, a, member);
     }

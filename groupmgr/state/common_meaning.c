@@ -26,6 +26,10 @@
 
 static const struct measure_word restart_actions[] = {
     {"none", 0}, {"restart", 1}, {"failover", 2}, {NULL, 0}};
+static const struct measure_word network_roles[] = {{"none", NETWORK_ROLE_NONE},
+                                                    {"cluster", NETWORK_ROLE_CLUSTER},
+                                                    {"all", NETWORK_ROLE_ALL},
+                                                    {NULL, 0}};
 static const struct measure_word embedded_actions[] = {
     {"none", 0}, {"note", 1}, {"recover", 2}, {NULL, 0}};
 static const struct measure_word cold_starts[] = {
@@ -93,6 +97,11 @@ static const struct common_meaning node_meanings[] = {
     {"FencingDelay", "time before its first fence device is used", IN(MS)},
 };
 
+static const struct common_meaning network_meanings[] = {
+    {"Description", "for people", PLAIN},
+    {"Role", "what it is for; only with `all` may a resource be given an address in it", CHOICE(network_roles)},
+};
+
 static const struct common_meaning cluster_meanings[] = {
     {"Description", "for people", PLAIN},
     {"ClusterEnforcedAntiAffinity", "a group never goes to a node with one that it keeps apart from", SWITCH},
@@ -138,6 +147,10 @@ const struct common_meaning *common_meaning(enum object_kind object, const char 
         return FIND(resource_meanings, name);
     case OBJECT_CLUSTER:
         return FIND(cluster_meanings, name);
+    case OBJECT_NETWORK:
+        return FIND(network_meanings, name);
+    case OBJECT_INTERFACE:
+        break;
     }
     return NULL;
 }

@@ -142,6 +142,11 @@ static const struct common node_common[] = {
     NUMBER(node, fencing_delay_ms, "FencingDelay", 0, 600000, 0),
 };
 
+static const struct common network_common[] = {
+    TEXT(network, description, "Description"),
+    NUMBER(network, role, "Role", 0, NETWORK_ROLE_ALL, NETWORK_ROLE_ALL),
+};
+
 static const struct common cluster_common[] = {
     TEXT(settings, description, "Description"),
     NUMBER(settings, enforced_anti_affinity, "ClusterEnforcedAntiAffinity", 0, 1, 0),
@@ -178,6 +183,12 @@ const struct common *common_table(enum object_kind object, size_t *ret_count)
     case OBJECT_CLUSTER:
         *ret_count = COUNT(cluster_common);
         return cluster_common;
+    case OBJECT_NETWORK:
+        *ret_count = COUNT(network_common);
+        return network_common;
+    case OBJECT_INTERFACE:
+        *ret_count = 0;
+        return NULL;
     }
     assert(false); /* Not an object of a known kind. */
     return NULL;

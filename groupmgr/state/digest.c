@@ -7,6 +7,7 @@
 #include "groupmgr/state/common_property.h"
 #include "groupmgr/state/event.h"
 #include "groupmgr/state/fields.h"
+#include "groupmgr/state/network.h"
 #include "groupmgr/state/registry_store.h"
 #include "groupmgr/state/snapshot.h"
 
@@ -149,6 +150,8 @@ void cluster_reread(struct cluster *c)
     if (c->rereads % DOUBTING_CALLS == 0)
         c->access.digested = false;
     registry_reread(c, c->rereads % DOUBTING_CALLS, DOUBTING_CALLS);
+    if (c->networks.count > 0)
+        network_record(c->networks.items[c->rereads % c->networks.count])->digested = false;
     if (c->node_count > 0)
         digest_void(c, &c->nodes[c->rereads++ % c->node_count]->tracked);
     for (unsigned i = 0; objects > 0 && i <= objects / DOUBTING_CALLS; i++)
@@ -249,7 +252,7 @@ uint64_t cluster_objects_digest(struct cluster *c)
     return mix(members + c->objects_sum + mix(digest_sink_end(&d)) + mix(c->fence_digest) +
                mix(digest_bytes(c->name, strlen(c->name)) + mix(c->forming_until_ms)) +
                mix((uint64_t)c->level << 32) + mix(c->epoch - 1) + mix(c->descriptions_digest) +
-               mix(access_digest(c)) + registry_digest(c));
+               mix(access_digest(c)) + registry_digest(c) + mix(networks_digest(c)));
 }
 
 uint64_t cluster_digest(struct cluster *c)

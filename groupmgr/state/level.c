@@ -69,6 +69,8 @@ uint32_t cluster_level_check(const struct cluster *c, const struct command *cmd,
         return level_need(c, ACCESS_LEVEL, "keys and rights need", reply);
     if (cmd->kind == COMMAND_REGISTRY_WRITE)
         return level_need(c, REGISTRY_LEVEL, "the registry needs", reply);
+    if (cmd->kind >= COMMAND_NODE_INTERFACES && cmd->kind <= COMMAND_NETWORK_RENAME)
+        return level_need(c, NETWORKS_LEVEL, "networks need", reply);
     if ((cmd->kind == COMMAND_GROUP_SET || cmd->kind == COMMAND_RESOURCE_SET) &&
         cmd->settings.persistent != PERSISTENT_KEEP && c->level < PERSISTENT_LEVEL)
         return level_need(c, PERSISTENT_LEVEL, "PersistentState needs", reply);

@@ -163,6 +163,7 @@ static const struct {
     [CAUSE_KEYS_CHANGED] = {"keys-changed", "the keys of a node were listed"},
     [CAUSE_INVITED] = {"invited", "an invitation was made"},
     [CAUSE_INVITATION_REVOKED] = {"invitation-revoked", "an invitation was revoked"},
+    [CAUSE_LINK_CHANGED] = {"link-changed", "an adapter has got or lost its link"},
     [CAUSE_TYPES_CHANGED] = {"types-changed", "resource types were installed or removed"},
     [CAUSE_RENAMED] = {"renamed", "a client gave it another name"},
     [CAUSE_LAPSE_MONITOR_KILLED] = {"lapse-monitor-killed",
@@ -273,8 +274,31 @@ const char *command_kind_name(enum command_kind k)
         [COMMAND_NODE_KEYS] = "node-keys",
         [COMMAND_CLUSTER_SECURE] = "cluster-secure",
         [COMMAND_REGISTRY_WRITE] = "registry-write",
+        [COMMAND_NODE_INTERFACES] = "node-interfaces",
+        [COMMAND_NETWORK_SET] = "network-set",
+        [COMMAND_NETWORK_RENAME] = "network-rename",
     };
     return NAME_IN(names, k);
+}
+
+const char *network_state_name(enum network_state s)
+{
+    static const char *const names[] = {
+        [NETWORK_UNAVAILABLE] = "Unavailable",
+        [NETWORK_DOWN] = "Down",
+        [NETWORK_UP] = "Up",
+    };
+    return NAME_IN(names, s);
+}
+
+const char *interface_state_name(enum interface_state s)
+{
+    static const char *const names[] = {
+        [INTERFACE_UNAVAILABLE] = "Unavailable",
+        [INTERFACE_FAILED] = "Failed",
+        [INTERFACE_UP] = "Up",
+    };
+    return NAME_IN(names, s);
 }
 
 const char *fencing_state_name(enum fencing_state s)
@@ -336,6 +360,7 @@ static const struct {
     [PLACEMENT_HIGHER_ID] = {"higher-id", "is as good, and has the higher id"},
     [PLACEMENT_LOG_BEHIND] = {"log-behind", "would not learn of it: its log waits for its disk"},
     [PLACEMENT_FAILED_THERE] = {"failed-there", "is where it has failed lately"},
+    [PLACEMENT_LINK_FAILED] = {"link-failed", "has no link on the network of its address"},
 };
 
 const char *placement_rule_name(enum placement_rule r)
@@ -352,10 +377,9 @@ const char *placement_rule_text(enum placement_rule r, const char *owner, struct
 const char *object_kind_name(enum object_kind k)
 {
     static const char *const names[] = {
-        [OBJECT_NODE] = "node",
-        [OBJECT_GROUP] = "group",
-        [OBJECT_RESOURCE] = "resource",
-        [OBJECT_CLUSTER] = "cluster",
+        [OBJECT_NODE] = "node",         [OBJECT_GROUP] = "group",
+        [OBJECT_RESOURCE] = "resource", [OBJECT_CLUSTER] = "cluster",
+        [OBJECT_NETWORK] = "network",   [OBJECT_INTERFACE] = "interface",
     };
     return NAME_IN(names, k);
 }
@@ -369,6 +393,10 @@ const char *event_state_name(const struct event *e, uint32_t state)
         return group_state_name((enum group_state)state);
     case OBJECT_RESOURCE:
         return resource_state_name((enum resource_state)state);
+    case OBJECT_NETWORK:
+        return network_state_name((enum network_state)state);
+    case OBJECT_INTERFACE:
+        return interface_state_name((enum interface_state)state);
     case OBJECT_CLUSTER:
         break;
     }

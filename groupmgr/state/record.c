@@ -8,6 +8,7 @@
 #include "groupmgr/state/common_property.h"
 #include "groupmgr/state/digest.h"
 #include "groupmgr/state/event.h"
+#include "groupmgr/state/network.h"
 #include "groupmgr/state/node_types.h"
 #include "groupmgr/state/property.h"
 #include "groupmgr/state/refused_nodes.h"
@@ -76,6 +77,7 @@ void node_rename(struct cluster *c, struct node_record *n, const char *name)
 {
     event_name_free(&c->events, n->node.name);
     n->node.name = xstrdup(name);
+    networks_follow_name(c, n);
 }
 
 static void node_free(struct cluster *c, struct node_record *n)
@@ -86,6 +88,7 @@ static void node_free(struct cluster *c, struct node_record *n)
     free(n->node.disk);
     free(n->node.fence_levels.text);
     type_set_drop(n->node.types);
+    free(n->node.interfaces);
     commons_release(OBJECT_NODE, &n->node);
     free(n->groups);
     group_list_release(&n->preferring);
@@ -101,6 +104,7 @@ void node_remove(struct cluster *c, struct node_record *n)
 
     assert(n->group_count == 0 && n->preferring.count == 0 && n->drained.count == 0);
     account_forget_node(c, n);
+    networks_forget_node(c, n);
     registry_forget(c, OBJECT_NODE, n->node.id);
     timer_set(c, &n->quarantine, 0);
     digest_forget(c, &n->tracked);

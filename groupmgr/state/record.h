@@ -166,6 +166,13 @@ struct access_lists {
     bool digested; /* `digest` is up to date. */
 };
 
+/* The networks, with their interfaces: network.h. */
+struct networks {
+    struct network **items; /* By id. */
+    unsigned count;
+    uint64_t id_max; /* The highest id that a network or interface ever had. */
+};
+
 /* The cluster registry: registry_store.h. */
 struct registry {
     struct key_record *root;
@@ -220,6 +227,7 @@ struct cluster {
     uint64_t descriptions_digest;
 
     struct registry registry;
+    struct networks networks;
 
     struct access_lists access;
     const struct authorship *by; /* Of the command being applied; NULL between commands. */

@@ -6,6 +6,7 @@
 
 #include "base/guid.h"
 #include "groupmgr/state/digest.h"
+#include "groupmgr/state/network.h"
 
 void registry_init(struct cluster *c)
 {
@@ -139,6 +140,8 @@ static const struct shelf {
     {"Groups", OBJECT_GROUP, GUID_GROUP},
     {"Resources", OBJECT_RESOURCE, GUID_RESOURCE},
     {"Nodes", OBJECT_NODE, 0},
+    {"Networks", OBJECT_NETWORK, GUID_NETWORK},
+    {"NetworkInterfaces", OBJECT_INTERFACE, GUID_INTERFACE},
 };
 enum { SHELF_COUNT = sizeof shelves / sizeof shelves[0] };
 
@@ -164,6 +167,10 @@ static bool names_an_object(const struct cluster *c, const struct shelf *shelf, 
         return find_group(c, id) != NULL;
     case OBJECT_RESOURCE:
         return find_resource(c, id) != NULL;
+    case OBJECT_NETWORK:
+        return find_network(c, id) != NULL;
+    case OBJECT_INTERFACE:
+        return find_interface(c, id) != NULL;
     default:
         return id <= UINT32_MAX && find_node(c, (uint32_t)id) != NULL;
     }

@@ -2,6 +2,7 @@
  * parts, so every part of the state must be written here. */
 #include "groupmgr/state/snapshot.h"
 #include "groupmgr/state/authorship.h"
+#include "groupmgr/state/network.h"
 #include "groupmgr/state/registry_store.h"
 
 #include "groupmgr/state/access_list.h"
@@ -351,6 +352,7 @@ static void cluster_fields(const void *object, struct field_writer *w)
     type_sets_write(c, w);
     descriptions_write(c, w);
     access_write(c, w);
+    networks_write(c, w);
     registry_write(c, w);
     field_uint(w, "node_id_max", c->node_id_max);
     if (field_array(w, "departed", c->departed_count))

@@ -8,6 +8,7 @@
 #include "groupmgr/state/event.h"
 #include "groupmgr/state/in_force.h"
 #include "groupmgr/state/level.h"
+#include "groupmgr/state/network.h"
 #include "groupmgr/state/predicates.h"
 #include "groupmgr/state/waiting.h"
 
@@ -55,6 +56,7 @@ void node_enter(struct cluster *c, struct node_record *n, enum node_state next, 
     if (next == NODE_DOWN)
         log_lag_forget(n);
     node_event_record(c, n, &e);
+    networks_follow_state(c, n, cause);
     if (next == NODE_UP) /* An operation may wait for this node. */
         queue_wake(c);
 }

@@ -367,6 +367,13 @@ uint32_t build_node_set(struct building *b)
     return code != 0 ? code : build_named(b);
 }
 
+uint32_t build_network_set(struct building *b)
+{
+    uint32_t code = take_properties(b, OBJECT_NETWORK);
+
+    return code != 0 ? code : build_named(b);
+}
+
 /* All properties of a fence device are private ones. */
 uint32_t build_fence_create(struct building *b)
 {

@@ -45,6 +45,7 @@ uint32_t build_placed(struct building *b);
 uint32_t build_rename(struct building *b);
 uint32_t build_pause(struct building *b);
 uint32_t build_node_set(struct building *b);
+uint32_t build_network_set(struct building *b);
 uint32_t build_node_down(struct building *b); /* whatif.c */
 uint32_t build_fence_create(struct building *b);
 uint32_t build_fence_level(struct building *b);
@@ -83,6 +84,10 @@ void build_budget(struct building *b, const struct type *former, const struct ty
 /* rivals.c: warn if b->cmd names what a resource of another group has. For a new resource, `r` is
  * NULL. */
 void build_warn_of_rival(struct building *b, const struct resource *r);
+
+/* build_address.c: check the address of an address resource against the cluster's networks. For a
+ * new resource, `r` is NULL. */
+uint32_t build_check_address(struct building *b, const struct resource *r);
 
 /* instructions.c: refuse instructions in b->cmd that a resource cannot read, and warn of those that
  * no resource takes. */

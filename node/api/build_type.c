@@ -163,6 +163,10 @@ static uint32_t take_name(struct building *b, const struct type *type, const cha
 static uint32_t finish(struct building *b, const struct type *former, const struct type *type,
                        const struct resource *r)
 {
+    uint32_t code = build_check_address(b, r);
+
+    if (code != 0)
+        return code;
     build_warn_of_rival(b, r);
     build_budget(b, former, type, r);
     if (b->cmd.settings.properties.count <= PROPERTIES_PER_RESOURCE_MAX)

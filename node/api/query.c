@@ -78,6 +78,39 @@ uint32_t answer_node(const struct query *q, const struct view *v, struct sink *s
     return 0;
 }
 
+uint32_t answer_networks(const struct query *q, const struct view *v, struct sink *s)
+{
+    (void)q;
+    if (cluster_level(v->cluster) < NETWORKS_LEVEL)
+        return ERROR_CLUSTER_INCOMPATIBLE_VERSIONS;
+    view_networks(v, s);
+    return 0;
+}
+
+uint32_t answer_network(const struct query *q, const struct view *v, struct sink *s)
+{
+    const struct network *n = cluster_network_by_name(v->cluster, q->name);
+
+    if (cluster_level(v->cluster) < NETWORKS_LEVEL)
+        return ERROR_CLUSTER_INCOMPATIBLE_VERSIONS;
+    if (n == NULL)
+        return ERROR_CLUSTER_NETWORK_NOT_FOUND;
+    view_network(v, n, s);
+    return 0;
+}
+
+uint32_t answer_interface(const struct query *q, const struct view *v, struct sink *s)
+{
+    const struct net_interface *i = cluster_interface_by_name(v->cluster, q->name);
+
+    if (cluster_level(v->cluster) < NETWORKS_LEVEL)
+        return ERROR_CLUSTER_INCOMPATIBLE_VERSIONS;
+    if (i == NULL)
+        return ERROR_CLUSTER_NETINTERFACE_NOT_FOUND;
+    view_interface(v, i, s);
+    return 0;
+}
+
 uint32_t answer_group(const struct query *q, const struct view *v, struct sink *s)
 {
     const struct group *g = cluster_group_by_name(v->cluster, q->name);
@@ -231,6 +264,11 @@ static void query_finish(uint32_t code, void *data)
                  "this node was started, and reads its data when enough of the others are up: see "
                  "`holdfast cluster status --stale`");
     }
+    if (code == ERROR_CLUSTER_INCOMPATIBLE_VERSIONS && message[0] == '\0')
+        snprintf(message, sizeof message,
+                 "%s needs a later functional level: `holdfast cluster update-level` once all "
+                 "nodes are upgraded",
+                 q->method->name);
     if (code == 0) {
         rpc_reply(q->request, &result);
     } else {

@@ -13,6 +13,9 @@ uint32_t answer_settings(const struct query *q, const struct view *v, struct sin
 uint32_t answer_time(const struct query *q, const struct view *v, struct sink *s);
 uint32_t answer_nodes(const struct query *q, const struct view *v, struct sink *s);
 uint32_t answer_node(const struct query *q, const struct view *v, struct sink *s);
+uint32_t answer_networks(const struct query *q, const struct view *v, struct sink *s);
+uint32_t answer_network(const struct query *q, const struct view *v, struct sink *s);
+uint32_t answer_interface(const struct query *q, const struct view *v, struct sink *s);
 uint32_t answer_group(const struct query *q, const struct view *v, struct sink *s);
 uint32_t answer_resource(const struct query *q, const struct view *v, struct sink *s);
 uint32_t answer_operations(const struct query *q, const struct view *v, struct sink *s);

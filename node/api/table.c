@@ -145,6 +145,13 @@ static const struct method methods[] = {
     CALL("type.list", READ, READS, ANSWER_BY(query_here, types), UNUSED_ONE("name")),
     CALL("type.get", READ, READS, SERVE(type), NAME),
 
+    CALL("network.list", READ, READS, ANSWER(networks)),
+    CALL("network.get", READ, READS, ANSWER(network), NAME),
+    CALL("network.set", FULL, CHANGES, BUILD(NETWORK_SET, network_set), NAME, PROPERTIES),
+    CALL("network.rename", FULL, CHANGES, BUILD(NETWORK_RENAME, rename), NAME,
+         NEEDS(NAME, "new_name")),
+    CALL("interface.get", READ, READS, ANSWER(interface), NAME),
+
     CALL("registry.get", READ, READS, SERVE(registry_get), NEEDS(TEXT, "key"), BOOL("data")),
     CALL("registry.read", READ, READS, SERVE(registry_read), NEEDS(LIST, "reads")),
     CALL("registry.write", FULL, CHANGES, BUILD(REGISTRY_WRITE, registry_write),

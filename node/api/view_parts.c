@@ -109,6 +109,10 @@ const char *view_cause_text(const struct said *said, struct phrase *ret)
 
     if (said->object == OBJECT_GROUP)
         text = cause_text_of_group(said->cause, said->command);
+    if (said->object == OBJECT_INTERFACE && said->cause == CAUSE_CONFIGURED)
+        text = "its node reports other settings";
+    if (said->object == OBJECT_INTERFACE && said->cause == CAUSE_RENAMED)
+        text = "its node has another name";
     if (said->cause == CAUSE_REPORTED ||
         (said->cause == CAUSE_OPERATION_ENDED && said->object == OBJECT_GROUP))
         text = cause_text_by_state(said->object, said->state);

@@ -179,7 +179,7 @@ void view_node(const struct view *v, const struct node *n, struct sink *s)
         isolated += waits;
         in_turn += owned && g->rescue_at_ms != 0 && !waits;
     }
-    sink_map(s, 37 + POLICY_PAIRS);
+    sink_map(s, 38 + POLICY_PAIRS);
     sink_kv_uint(s, "id", n->id);
     sink_kv_str(s, "name", n->name);
     sink_kv_str(s, "address", n->address);
@@ -214,6 +214,7 @@ void view_node(const struct view *v, const struct node *n, struct sink *s)
     view_lease(v, n, s);
     view_refused(v, n, s);
     view_node_types(v, n, s);
+    view_interfaces(v, n->interfaces, n->interface_count, s);
     view_node_policy(v, n, s);
 }
 

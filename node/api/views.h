@@ -45,6 +45,9 @@ bool view_detail_read(const char *text, enum view_detail *ret);
 
 void view_nodes(const struct view *v, struct sink *s);
 void view_node(const struct view *v, const struct node *n, struct sink *s);
+void view_networks(const struct view *v, struct sink *s);
+void view_network(const struct view *v, const struct network *n, struct sink *s);
+void view_interface(const struct view *v, const struct net_interface *i, struct sink *s);
 void view_groups(const struct view *v, struct sink *s);
 /* `whole`: with its resources and reasons. */
 void view_group(const struct view *v, const struct group *g, bool whole, struct sink *s);

@@ -1,6 +1,6 @@
 /* Shared by the files of the views only: views.c (nodes, status), view_type.c, view_group.c (groups
- * and operations), view_resource.c, view_event.c, view_copy.c, view_fence.c, view_parts.c (what
- * they have in common). */
+ * and operations), view_resource.c, view_event.c, view_copy.c, view_fence.c, view_network.c,
+ * view_parts.c (what they have in common). */
 #ifndef HOLDFAST_NODE_API_VIEWS_PRIVATE_H
 #define HOLDFAST_NODE_API_VIEWS_PRIVATE_H
 
@@ -65,6 +65,9 @@ bool view_group_recovers(const struct view *v, const struct group *g);
 uint64_t view_cold_start_at_ms(const struct view *v, const struct group *g);
 /* Write one pair, "copy": how old this node's copy is, and what this node runs. */
 void view_copy(const struct view *v, struct sink *s);
+/* Write one pair, "interfaces". */
+void view_interfaces(const struct view *v, struct net_interface *const *interfaces, unsigned count,
+                     struct sink *s);
 /* Write seven pairs. */
 void view_node_fencing(const struct view *v, const struct node *n, struct sink *s);
 /* Write the names of the bits that are set in `bits`. */

@@ -83,6 +83,7 @@ Test(docs, have_the_properties_as_they_are)
     add_table(&a, &page, "node", "Of a node");
     add_table(&a, &page, "group", "Of a group");
     add_table(&a, &page, "resource", "Of a resource");
+    add_table(&a, &page, "network", "Of a network");
     docs_expect(&a, PAGE, &page);
     bytes_release(&page);
     arena_release(&a);

@@ -1,5 +1,7 @@
 """The cluster registry through real nodes: calls, notifications, the command, restarts."""
 import contextlib
+import os
+import signal
 import struct
 
 import pytest
@@ -100,6 +102,27 @@ def test_the_command(cluster):
     assert again.returncode == 1 and "no such value: Keep" in again.stderr
     cluster.cli("n1", "registry", "delete", "Cli")
     assert "no such key" in cluster.cli("n1", "registry", "get", "Cli", check=False).stderr
+
+
+def test_a_follower_is_told_of_changes_that_a_snapshot_hides(cluster):
+    leader = cluster.leader()
+    behind = next(node for node in cluster.names if node != leader)
+    with contextlib.closing(cluster.rpc(behind)) as follower, \
+            contextlib.closing(Client(cluster, leader)) as client:
+        client.change("registry.write", steps=[put("Gap", "v", b"")])
+        follower.call("registry.get", key="Gap")
+        last = follower.call("events.follow", registry=True)["registry_number"]
+        os.kill(cluster.pid(behind), signal.SIGSTOP)
+        try:
+            for _ in range(400):  # 100 MB: the log is compacted more than once.
+                assert client.change("registry.write", steps=[put("Gap", "v", bytes(256 << 10))]) == 0
+        finally:
+            os.kill(cluster.pid(behind), signal.SIGCONT)
+        while (change := next_change(follower))["changes"] is not None:
+            assert change["number"] == last + 1
+            last += 1
+        assert change["number"] > last
+    cluster.cli(leader, "wait", "nodes")
 
 
 def test_compare_and_set_loses_nothing_when_the_leader_dies(cluster):

@@ -12,7 +12,8 @@
 #include "base/error.h"
 #include "groupmgr/groupmgr.h"
 #include "net/msgpack.h"
-#include "tests/draft_access.h"
+#include "tests/draft_network.h"
+#include "tests/draft_registry.h"
 #include "tests/fuzz/fuzz.h"
 
 #define COUNT(array) (sizeof(array) / sizeof((array)[0]))
@@ -59,6 +60,8 @@ static const uint64_t waits_ms[] = {0,    0,     0,      0,       1,        100,
 
 /* A command and what it points to. */
 struct step {
+    struct draft_steps steps;
+    struct draft_network network;
     struct draft draft;
     struct command cmd; /* Made of the draft. */
     const char *names[3];
@@ -239,6 +242,16 @@ static void step_any(const struct cluster *c, struct input *in, struct step *s)
         step_access(in, s);
         return;
     }
+    if (kind >= 208) {
+        const struct chooser chooser = {take_below, in};
+
+        if (kind >= 216)
+            draft_any_steps(&chooser, c, &s->steps, &s->draft);
+        else
+            draft_any_network(&chooser, c, &s->network, &s->draft);
+        s->cmd = draft_command(&s->draft);
+        return;
+    }
     /* Reports are what most of the log is. */
     s->draft.kind =
         kind >= 128 ? COMMAND_REPORT : (enum command_kind)(1 + kind % (COMMAND_ACCESS_SET - 1));
@@ -271,6 +284,7 @@ static void step_any(const struct cluster *c, struct input *in, struct step *s)
         break;
     default:
         step_call(in, s);
+        s->draft.persistent = kind >= 64 ? kind % (PERSISTENT_ONLINE + 1) : 0;
     }
     s->cmd = draft_command(&s->draft);
 }

@@ -17,6 +17,13 @@
 
 enum { AS_COMMAND = 0, AS_CLUSTER = 1 };
 
+static const struct registry_step steps[] = {
+    {REGISTRY_SET, "Nodes\\1\\a", "v", 4, (const uint8_t *)"1234", 4},
+    {REGISTRY_CREATE_KEY, "b", NULL, 0, NULL, 0}};
+static const struct interface_facts interfaces[] = {
+    {"eth0", "02:00:00:00:00:01", {4, 24, {10, 0, 0, 1}}, true, true},
+    {"eth0", "", {16, 64, {0xfd, [15] = 1}}, false, false}};
+
 static void seed_write(const char *name, int as, const struct bytes *b)
 {
     FILE *file = fopen(name, "wb");
@@ -85,6 +92,8 @@ static void seeds_commands(void)
                           .disk = "disk",
                           .renewals = {renewals, 2},
                           .reports = {reports, 1},
+                          .steps = {steps, 2},
+                          .interfaces = {interfaces, 2},
                           .author = {.kind = AUTHOR_KEY,
                                      .node = 1,
                                      .address = "host:2",
@@ -134,6 +143,11 @@ static void seed_secured(struct cluster *c)
         apply(c, &cmd);
     }
     seed_cluster("cluster-secured", c);
+    apply(c, &(struct command){.kind = COMMAND_REGISTRY_WRITE, .registry.steps = {steps, 2}});
+    apply(c, &(struct command){
+                 .kind = COMMAND_NODE_INTERFACES,
+                 .node_interfaces = {1, cluster_node(c, 1)->incarnation, {interfaces, 2}}});
+    seed_cluster("cluster-registry-networks", c);
 }
 
 static void seeds_clusters(void)

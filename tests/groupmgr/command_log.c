@@ -9,7 +9,7 @@
 #include "tests/groupmgr/tree.h"
 #include "tests/groupmgr/world.h"
 
-enum { COMMAND_BYTES_MAX = 1024 };
+enum { COMMAND_BYTES_MAX = 2048 };
 
 struct logged {
     char name[64];
@@ -22,7 +22,7 @@ static bool next_logged(FILE *f, struct logged *ret)
 {
     char hex[2 * COMMAND_BYTES_MAX + 1];
 
-    if (fscanf(f, "%63s %2048s", ret->name, hex) != 2)
+    if (fscanf(f, "%63s %4096s", ret->name, hex) != 2)
         return false;
     ret->len = strlen(hex) / 2;
     for (size_t i = 0; i < ret->len; i++)

@@ -95,6 +95,8 @@ static const char *const actions[] = {
     "pause N drain",
     "resume N flags 1",
     "resume N",
+    "interfaces N eth0=10.0.0.1/24",
+    "interfaces N eth0=10.0.0.1/24,down eth1=10.1.0.1/24",
     "wait T",
     "set G Priority P",
     "configure N Capacities M",

@@ -203,7 +203,7 @@ Test(property, group_has_its_own)
 
 Test(property, every_common_one_has_a_meaning_for_people)
 {
-    for (enum object_kind object = OBJECT_NODE; object <= OBJECT_CLUSTER; object++) {
+    for (enum object_kind object = OBJECT_NODE; object <= OBJECT_INTERFACE; object++) {
         const struct common_property *p;
 
         for (unsigned i = 0; (p = common_property(object, i)) != NULL; i++) {

@@ -28,6 +28,8 @@ static void busy_world(struct world *w)
     world_setup(w, "A B C; db prefers A C: disk app>disk; web: page; empty");
     check_code(world_apply(w, &set), 0);
     check_code(world_apply(w, &write), 0);
+    check_code(world_do(w, "interfaces A eth0=10.0.0.1/24,cluster eth0=fd00::1/64,down"), 0);
+    check_code(world_do(w, "interfaces B eth0=10.0.0.2/24"), 0);
     world_do(w, "set web Description pages");
     world_do(w, "online db");
     world_do(w, "online web");

@@ -355,7 +355,7 @@ static void throw_fencing(const struct cluster *c, struct dice *d, struct throw 
 
 void throw_any(const struct cluster *c, struct dice *d, struct throw *t)
 {
-    uint64_t what = roll(d, 26);
+    uint64_t what = roll(d, 27);
 
     memset(t, 0, sizeof *t);
     if (what == 0)
@@ -378,6 +378,8 @@ void throw_any(const struct cluster *c, struct dice *d, struct throw *t)
         throw_fencing(c, d, t);
     else if (what == 23)
         throw_types(c, d, t);
+    else if (what == 26)
+        draft_any_network(&(struct chooser){roll_below, d}, c, &t->network, &t->draft);
     else if (what >= 24)
         draft_any_steps(&(struct chooser){roll_below, d}, c, &t->steps, &t->draft);
     else

@@ -3,6 +3,7 @@
 #define HOLDFAST_TESTS_GROUPMGR_THROW_H
 
 #include "groupmgr/groupmgr.h"
+#include "tests/draft_network.h"
 #include "tests/draft_registry.h"
 
 struct dice {
@@ -24,6 +25,7 @@ struct throw
     uint8_t instructions[8];
     char expression[256];
     struct draft_steps steps;
+    struct draft_network network;
 };
 
 /* The nodes have the ids 1 to 4 and the names A to D. */

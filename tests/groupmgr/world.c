@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "tests/draft.h"
+#include "tests/draft_network.h"
 
 /* ---------------------------------------------------------------- promises */
 
@@ -338,6 +338,18 @@ static uint32_t do_want(struct world *w, const char *name, const char *online)
     return code;
 }
 
+static uint32_t do_interfaces(struct world *w, char *const words[], unsigned count)
+{
+    const struct node *n = world_node(w, words[1]);
+    struct interface_facts facts[16];
+
+    for (unsigned i = 2; i < count; i++)
+        facts[i - 2] = draft_interface(words[i]);
+    return world_apply(
+        w, &(struct command){.kind = COMMAND_NODE_INTERFACES,
+                             .node_interfaces = {n->id, n->incarnation, {facts, count - 2}}});
+}
+
 static unsigned split(char *line, char *words[], unsigned max)
 {
     unsigned count = 0;
@@ -388,6 +400,8 @@ uint32_t world_do(struct world *w, const char *format, ...)
         return do_configure(w, COMMAND_CLUSTER_SET, NULL, words[1], words[2]);
     if (strcmp(words[0], "report") == 0)
         return do_report(w, words[1], words[2]);
+    if (strcmp(words[0], "interfaces") == 0)
+        return do_interfaces(w, words, count);
     if (strcmp(words[0], "want") == 0)
         return do_want(w, words[1], words[2]);
     if (strcmp(words[0], "set") == 0)

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "base/memory.h"
+#include "tests/draft_network.h"
 #include "tests/scenarios/object.h"
 #include "tests/scenarios/order.h"
 
@@ -169,6 +170,29 @@ static void node_has(struct stage *s, const struct node *n, struct words *w)
     stage_draft(s, &draft);
 }
 
+/* node NAME sees ADAPTER=ADDRESS/LENGTH...; with "lost" before one, it has no link */
+static void node_sees(struct stage *s, const struct node *n, struct words *w)
+{
+    struct interface_facts facts[8];
+    struct draft draft = {.kind = COMMAND_NODE_INTERFACES,
+                          .node = n->id,
+                          .incarnation = n->incarnation,
+                          .interfaces.items = facts};
+
+    while (!words_done(w) && draft.interfaces.count < sizeof facts / sizeof facts[0]) {
+        bool lost = words_take(w, "lost");
+        char text[128];
+
+        if (words_done(w) || words_peek(w)->value == NULL)
+            stage_alarm(s, "an interface is ADAPTER=ADDRESS/LENGTH");
+        snprintf(text, sizeof text, "%s=%s%s", words_peek(w)->text, words_peek(w)->value,
+                 lost ? ",down" : "");
+        w->next++;
+        facts[draft.interfaces.count++] = draft_interface(text);
+    }
+    stage_draft(s, &draft);
+}
+
 static void act_node(struct stage *s, struct words *w)
 {
     const char *name = needed(s, w, "a node");
@@ -182,6 +206,8 @@ static void act_node(struct stage *s, struct words *w)
         stage_alarm(s, "no node is named %s", name);
     if (words_take(w, "recovers"))
         node_recovers(s, n, w);
+    else if (words_take(w, "sees"))
+        node_sees(s, n, w);
     else if (words_take(w, "has"))
         node_has(s, n, w);
     else if (words_take(w, "silent"))

@@ -65,6 +65,8 @@ static const struct why *why_of(const struct stage *s, const struct event *e)
         r = cluster_resource(s->cluster, e->id);
         return r != NULL && (uint32_t)r->state == e->to ? &r->why : NULL;
     case OBJECT_CLUSTER:
+    case OBJECT_NETWORK:
+    case OBJECT_INTERFACE:
         break;
     }
     return NULL;

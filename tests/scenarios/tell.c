@@ -8,17 +8,7 @@
 
 const char *state_name(enum object_kind kind, uint32_t state)
 {
-    switch (kind) {
-    case OBJECT_NODE:
-        return node_state_name((enum node_state)state);
-    case OBJECT_GROUP:
-        return group_state_name((enum group_state)state);
-    case OBJECT_RESOURCE:
-        return resource_state_name((enum resource_state)state);
-    case OBJECT_CLUSTER:
-        break;
-    }
-    return "?";
+    return event_state_name(&(struct event){.object = kind}, state);
 }
 
 /* "12:00:00", "12:00:00.500", "day 2 00:15:00". */

@@ -127,6 +127,8 @@ static uint32_t status_of(const struct stage *s, const struct object *o)
     case OBJECT_RESOURCE:
         return resource_status(o->of);
     case OBJECT_CLUSTER:
+    case OBJECT_NETWORK:
+    case OBJECT_INTERFACE:
         break;
     }
     return 0;
@@ -191,6 +193,8 @@ static const struct why *why_of(const struct object *o)
     case OBJECT_RESOURCE:
         return &((const struct resource *)o->of)->why;
     case OBJECT_CLUSTER:
+    case OBJECT_NETWORK:
+    case OBJECT_INTERFACE:
         break;
     }
     return NULL;

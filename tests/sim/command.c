@@ -128,6 +128,8 @@ static void take_member(struct parsed *p, const char *key, char *value)
         d->author = author_of(value);
     else if (strcmp(key, "token") == 0)
         d->token = (uint32_t)number;
+    else if (strcmp(key, "persistent") == 0)
+        d->persistent = (uint32_t)number;
     else if (strcmp(key, "drain") == 0)
         d->drain = number != 0;
     else if (strcmp(key, "expression") == 0)
@@ -140,6 +142,20 @@ static void take_member(struct parsed *p, const char *key, char *value)
         take_instructions(p);
     else
         fail("no member of a command: %s", key);
+}
+
+/* The steps that oracle_registry.c expects. */
+static void take_steps(struct parsed *p)
+{
+    const uint8_t *from = &p->counts[0], *to = &p->counts[1];
+
+    p->counts[0] = (uint8_t)p->draft.flags;
+    p->counts[1] = (uint8_t)(p->draft.flags + 1);
+    p->steps[0] = (struct registry_step){REGISTRY_SET, "Copy\\Of", "n", 3, to, 1};
+    p->steps[1] = (struct registry_step){
+        *from == 0 ? REGISTRY_ABSENT : REGISTRY_EQUAL, "Counter", "n", 3, from, 1};
+    p->steps[2] = (struct registry_step){REGISTRY_SET, "Counter", "n", 3, to, 1};
+    p->draft.steps = (struct registry_steps){p->steps, 3};
 }
 
 bool command_parse(const char *text, struct parsed *p)
@@ -164,6 +180,8 @@ bool command_parse(const char *text, struct parsed *p)
             take_property(p, word, mark + 1);
     }
     p->draft.key = p->draft.kind == COMMAND_USER_JOIN ? USER_KEY : 0;
+    if (p->draft.kind == COMMAND_REGISTRY_WRITE)
+        take_steps(p);
     p->command = draft_command(&p->draft);
     return true;
 }
@@ -211,6 +229,8 @@ uint32_t command_node(const struct command *cmd)
         return cmd->node_life.node;
     case COMMAND_NODE_TYPES:
         return cmd->node_types.node;
+    case COMMAND_NODE_INTERFACES:
+        return cmd->node_interfaces.node;
     case COMMAND_NODE_DOWN:
         return cmd->node_down.node;
     case COMMAND_NODE_LEAVING:

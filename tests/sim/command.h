@@ -18,6 +18,8 @@ struct parsed {
     char lists[256]; /* MULTI_SZ. */
     size_t lists_used;
     struct proplist_builder instructions;
+    struct registry_step steps[3];
+    uint8_t counts[2];
 };
 
 /* `group-move name=g1 other=n2 flags=4 instructions=1 owners=n1,n2

@@ -53,6 +53,12 @@ static bool waits_in_vain(const struct group *g)
     return true;
 }
 
+static bool has_both_links(const struct node *n)
+{
+    return n->interface_count == 2 && n->interfaces[0]->state == INTERFACE_UP &&
+           n->interfaces[1]->state == INTERFACE_UP;
+}
+
 static const char *unrest_of(const struct cluster *c)
 {
     static char text[160];
@@ -65,6 +71,11 @@ static const char *unrest_of(const struct cluster *c)
     for (const struct node *n = cluster_next_node(c, NULL); n != NULL; n = cluster_next_node(c, n))
         if (sim.profile.typed != 0 && (n->types == NULL || !node_has_type(n, "Dummy"))) {
             snprintf(text, sizeof text, "node %s has not said that it has the type", n->name);
+            return text;
+        }
+    for (const struct node *n = cluster_next_node(c, NULL); n != NULL; n = cluster_next_node(c, n))
+        if (sim.profile.linked != 0 && !has_both_links(n)) {
+            snprintf(text, sizeof text, "node %s has not said that it has both links", n->name);
             return text;
         }
     for (const struct group *g = cluster_next_group(c, NULL); g != NULL;

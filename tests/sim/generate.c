@@ -28,6 +28,8 @@ enum feature {
     FEATURE_TYPED,
     FEATURE_WIRED,
     FEATURE_KEYED,
+    FEATURE_LINKED,
+    FEATURE_COUNTED,
     FEATURES
 };
 
@@ -44,7 +46,8 @@ static struct {
     [FEATURE_KILLS] = {"kills", 250, true},         [FEATURE_BACKLOG] = {"backlog", 100, true},
     [FEATURE_MOMENTS] = {"moments", 150, true},     [FEATURE_SILENT] = {"silent", 80, true},
     [FEATURE_TYPED] = {"typed", 300, true},         [FEATURE_WIRED] = {"wired", 500, true},
-    [FEATURE_KEYED] = {"keyed", 400, true},
+    [FEATURE_KEYED] = {"keyed", 400, true},         [FEATURE_LINKED] = {"linked", 300, true},
+    [FEATURE_COUNTED] = {"counted", 300, true},
 };
 
 bool feature_switch_on(const char *name)
@@ -133,6 +136,7 @@ void profile_choose(struct profile *s, uint64_t seed)
     s->late = has_feature(seed, FEATURE_LATE);
     s->held = has_feature(seed, FEATURE_HELD);
     s->typed = has_feature(seed, FEATURE_TYPED);
+    s->linked = has_feature(seed, FEATURE_LINKED);
     s->wired = has_feature(seed, FEATURE_WIRED);
     s->undated = has_feature(seed, FEATURE_UNDATED);
     /* Below that level only a stopped cluster can change it. */
@@ -482,6 +486,36 @@ static void plan_types(struct schedule *to, uint64_t seed, const struct profile 
     }
 }
 
+/* The second adapter of machines loses its link or goes, and comes back. */
+static void plan_links(struct schedule *to, uint64_t seed, const struct profile *s, uint64_t at)
+{
+    static const char *const states[] = {"up", "up", "down", "gone"};
+    struct rng r;
+
+    rng_seed(&r, seed, 70);
+    uint64_t gap = rng_range(&r, 200, 4000);
+    for (; s->linked != 0 && at < DURATION_MS; at += rng_range(&r, 1, 2 * gap)) {
+        unsigned n = some_node(&r, s);
+        schedule_add(to, at, "eth1 n%u %s", n, states[rng_below(&r, 4)]);
+    }
+}
+
+/* Three clients race for each step of a counter in the registry. They do so three times, since a
+ * call may be given up. */
+static void plan_counting(struct schedule *to, uint64_t seed, const struct profile *s, uint64_t at)
+{
+    struct rng r;
+
+    rng_seed(&r, seed, 71);
+    for (unsigned n = 0;
+         s->level == LEVEL_MAX && has_feature(seed, FEATURE_COUNTED) && at < DURATION_MS; n++) {
+        for (unsigned client = 1; client <= 3; client++)
+            schedule_add(to, later(&r, at, 1, 300), "call c%u registry-write flags=%u", client,
+                         n / 3);
+        at += rng_range(&r, 500, 2500);
+    }
+}
+
 /* All nodes go and come back, so that the next leader finds much in its log. Meanwhile clients call
  * and read through every node, and one follows slowly. */
 static void plan_backlogs(struct schedule *to, uint64_t seed, const struct profile *s, uint64_t at)
@@ -738,6 +772,19 @@ static void plan_access(struct schedule *to, uint64_t seed, struct model *m, uin
         workload_access_call(m, &r, to, at);
 }
 
+/* Only where no node has old programs: these could not even read such a call. */
+static void plan_wanted(struct schedule *to, uint64_t seed, const struct profile *s,
+                        struct model *m, uint64_t at)
+{
+    struct rng r;
+
+    rng_seed(&r, seed, 72);
+    if (s->level < LEVEL_MAX || !rng_chance(&r, 400))
+        return;
+    for (; at < DURATION_MS; at += rng_range(&r, 1, 3000))
+        workload_wanted_call(m, &r, to, at);
+}
+
 /* The cluster is secured, now and then opened again, and nodes change their keys, some just before
  * their daemons die. */
 static void plan_keys(struct schedule *to, uint64_t seed, const struct profile *s, uint64_t at)
@@ -783,6 +830,7 @@ void schedule_generate(struct schedule *to, uint64_t seed, const struct profile 
         plan_mishap(to, &trouble, s, m, at);
     plan_self_fencing(to, seed, s, m, ready);
     plan_access(to, seed, m, ready);
+    plan_wanted(to, seed, s, m, ready);
     model_free(m);
     plan_fencing(to, seed, s, ready);
     plan_upgrade(to, seed, s, ready);
@@ -795,6 +843,8 @@ void schedule_generate(struct schedule *to, uint64_t seed, const struct profile 
     plan_images(to, seed, s, ready);
     plan_kills(to, seed, s, ready);
     plan_types(to, seed, s, ready);
+    plan_links(to, seed, s, ready);
+    plan_counting(to, seed, s, ready);
     plan_backlogs(to, seed, s, ready);
     plan_moments(to, seed, s, ready);
     plan_silent_leaders(to, seed, s);

@@ -122,6 +122,12 @@ static void note_promise(const struct cluster *c, const struct command *cmd)
         forget_told(r->group->id);
     if (cmd->kind == COMMAND_RESOURCE_MOVE && r != NULL)
         forget_told(r->group->id);
+    if (cmd->kind == COMMAND_RESOURCE_SET && cmd->settings.persistent == PERSISTENT_ONLINE &&
+        r != NULL)
+        forget_told(r->group->id);
+    if (cmd->kind == COMMAND_GROUP_SET && cmd->settings.persistent == PERSISTENT_ONLINE &&
+        g != NULL)
+        forget_told(g->id);
     /* To cancel an offline takes back what it said. */
     if ((cmd->kind == COMMAND_GROUP_ONLINE || cmd->kind == COMMAND_GROUP_CANCEL) && g != NULL)
         forget_told(g->id);
@@ -210,7 +216,8 @@ static void judge_life(const struct command *cmd)
 static bool takes_back(enum command_kind kind)
 {
     return kind == COMMAND_GROUP_OFFLINE || kind == COMMAND_GROUP_CANCEL ||
-           kind == COMMAND_RESOURCE_OFFLINE || kind == COMMAND_RESOURCE_MOVE;
+           kind == COMMAND_RESOURCE_OFFLINE || kind == COMMAND_RESOURCE_MOVE ||
+           kind == COMMAND_GROUP_SET || kind == COMMAND_RESOURCE_SET;
 }
 
 /* Which machine each node is on, and whose folder is of no use any more. */
@@ -445,6 +452,7 @@ static void watch(struct annals *a, struct cluster *c, uint64_t stamp_ms, const 
     bool first = index > a->last, current = a == &annals[newest];
     uint64_t before = first ? cluster_objects_digest(c) : 0;
     bool may = oracle_may_change(c, cmd);
+    uint32_t counter = oracle_counter(c);
 
     oracle_judge_reader(c);
     if (first && current)
@@ -474,6 +482,7 @@ static void watch(struct annals *a, struct cluster *c, uint64_t stamp_ms, const 
     if (a == &annals[1])
         commands_note(stamp_ms, cmd);
     oracle_judge_access(c, cmd, ret, may, !is_due && cluster_objects_digest(c) != before);
+    oracle_judge_registry(c, cmd, ret, counter);
     bool inherited = is_inherited(a, index, &r);
     remember(a, index, &r);
     if (!inherited && current)

@@ -36,6 +36,11 @@ bool oracle_may_change(const struct cluster *c, const struct command *cmd);
 void oracle_judge_access(const struct cluster *c, const struct command *cmd,
                          const struct reply *reply, bool may, bool changed);
 
+/* oracle_registry.c: `before` is what oracle_counter() said before the command. */
+uint32_t oracle_counter(const struct cluster *c);
+void oracle_judge_registry(const struct cluster *c, const struct command *cmd,
+                           const struct reply *reply, uint32_t before);
+
 /* oracle_leave.c: the first node has applied a command. */
 void oracle_judge_leaving(const struct cluster *c);
 void oracle_forget_leaving(void);

@@ -48,6 +48,10 @@ void oracle_judge_level(const struct cluster *c, const struct command *cmd, uint
     if (cmd->kind == COMMAND_NODE_TYPES && cluster_level(c) < TYPES_LEVEL)
         fail("[%" PRIu64 "] a node says its types at functional level %u", cluster_index(c),
              cluster_level(c));
+    if (cmd->kind >= COMMAND_REGISTRY_WRITE && cmd->kind <= COMMAND_NODE_INTERFACES &&
+        cluster_level(c) < NETWORKS_LEVEL && (cmd->client == 0 || code == 0))
+        fail("[%" PRIu64 "] %s at functional level %u", cluster_index(c),
+             command_kind_name(cmd->kind), cluster_level(c));
     if (cluster_level(c) < level)
         fail("[%" PRIu64 "] the functional level went from %u to %u", cluster_index(c), level,
              cluster_level(c));

@@ -91,6 +91,7 @@ static const struct {
     NUMBER(ends),
     NUMBER(keyed),
     NUMBER(typed),
+    NUMBER(linked),
     NUMBER(wired),
 };
 #undef NUMBER
@@ -148,6 +149,7 @@ bool schedule_read(struct schedule *s, FILE *from)
             s->profile.moments = 0;
             s->profile.stays = s->profile.ends = 0;
             s->profile.typed = 0;
+            s->profile.linked = 0;
             continue;
         }
         if (sscanf(line, "profile %31s %u", name, &value) == 2) {

@@ -76,4 +76,7 @@ void clients_on_answer(void (*fn)(const char *text, uint32_t code));
 /* finale.c: faults are over; does everything come to rest? */
 void finale_run(void);
 
+/* Set the wanted state of a group or resource by itself. */
+void workload_wanted_call(struct model *m, struct rng *r, struct schedule *s, uint64_t at_ms);
+
 #endif

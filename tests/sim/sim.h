@@ -109,6 +109,7 @@ struct machine {
     uint64_t daemon_since_ns;
     struct event *restart;
     bool lacks_type;    /* The type of the resources is not installed. */
+    enum { ETH1_UP, ETH1_DOWN, ETH1_GONE } eth1; /* adapters.c */
     bool starts_thawed; /* The daemon, when it is thawed. */
     struct {
         unsigned timeout_s;
@@ -154,6 +155,7 @@ struct profile {
     unsigned stays, ends;
     unsigned keyed; /* enum keyed: the cluster is secured, and nodes change their keys. */
     unsigned typed; /* 1: nodes say which types they have (installed.c). */
+    unsigned linked; /* 1: nodes say which interfaces they have (adapters.c). */
     unsigned wired; /* 1: raft uses the product's transport (raft_wire.c). */
 };
 

@@ -427,6 +427,16 @@ static void verb_type(const struct words *w)
         m->lacks_type = strcmp(w->word[0], "lose-type") == 0;
 }
 
+static void verb_eth1(const struct words *w)
+{
+    struct machine *m = who(w, 1);
+
+    if (m != NULL)
+        m->eth1 = strcmp(w->word[2], "up") == 0     ? ETH1_UP
+                  : strcmp(w->word[2], "down") == 0 ? ETH1_DOWN
+                                                    : ETH1_GONE;
+}
+
 static void verb_fail(const struct words *w)
 {
     truth_fail(w->word[1]);
@@ -504,6 +514,7 @@ static const struct {
     {"cure", verb_poison, 3, false},
     {"gain-type", verb_type, 2, false},
     {"lose-type", verb_type, 2, false},
+    {"eth1", verb_eth1, 3, false},
     {"fail", verb_fail, 2, false},
     {"lock", verb_lock, 2, false},
     {"unlock", verb_lock, 2, false},
@@ -564,6 +575,7 @@ void faults_end(void)
         machine_thaw(m);
         m->level = LEVEL_MAX;
         m->lacks_type = false;
+        m->eth1 = ETH1_UP;
         m->timing = sim.machines[1].timing;
         recover_return(m);
     }

@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "groupmgr/access.h"
+#include "groupmgr/groupmgr.h"
 #include "tests/sim/schedule.h"
 
 enum { GROUPS_MAX_ = 12, RESOURCES_MAX_ = 5, CLIENTS = 5, DEVICES = 3 };
@@ -411,6 +411,19 @@ void workload_access_call(struct model *m, struct rng *r, struct schedule *s, ui
     pick(r, "1000|1000|1001|key|key|guest", by, sizeof by);
     schedule_add(s, at_ms, "call c%u %s name=%s by=%s", GRANTEE, verb,
                  m->groups[rng_below(r, m->count)].name, by);
+}
+
+void workload_wanted_call(struct model *m, struct rng *r, struct schedule *s, uint64_t at_ms)
+{
+    const char *group = m->groups[rng_below(r, m->count)].name;
+    unsigned client = 1 + (unsigned)rng_below(r, CLIENTS);
+    unsigned change = PERSISTENT_OFFLINE + (unsigned)rng_below(r, 2);
+
+    if (rng_chance(r, 500))
+        schedule_add(s, at_ms, "call c%u group-set name=%s persistent=%u", client, group, change);
+    else
+        schedule_add(s, at_ms, "call c%u resource-set name=r%s.1 persistent=%u", client, group + 1,
+                     change);
 }
 
 void workload_fencing_call(struct model *m, struct schedule *s, uint64_t at_ms)

@@ -8,6 +8,7 @@ static const struct type_property properties[] = {
     TEXT("SubnetMask", "",
          "255.255.255.0 or 24, if Address has no prefix length; empty: that of the node's subnet"),
     TEXT("Interface", "", "network interface; empty: the one whose subnet contains the address"),
+    TEXT("Network", "", "name of the cluster's network that must contain the address; empty: any"),
     NUMBER("ProbeTime", 100, 60000,
            "how long no other machine may answer for the address before it is used; 0: no check",
            MS),
@@ -18,6 +19,8 @@ static const struct type_property properties[] = {
     NUMBER("Lifetime", 3, LIFETIME_S_MAX,
            "the kernel removes the address when Holdfast has not renewed it for this long",
            .measure = {.unit = UNIT_S}, .min = 2),
+    NUMBER("EnableNetBIOS", 0, 2, "for programs from Windows; has no effect"),
+    NUMBER("EnableDhcp", 0, 0, "for programs from Windows; only 0"),
 };
 
 const struct type address_type = {

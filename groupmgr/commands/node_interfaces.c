@@ -1,0 +1,111 @@
+/* A node says which interfaces it has now. Networks come and go with them. No group moves because
+ * of it: a resource that needs a link finds out by itself that the link is gone. */
+#include <stdio.h>
+#include <string.h>
+
+#include "groupmgr/commands/handlers.h"
+#include "groupmgr/commands/node_life.h"
+#include "groupmgr/state/network.h"
+#include "groupmgr/state/refuse.h"
+
+static uint32_t list_check(const struct interface_list *list, struct reply *reply)
+{
+    if (list->count > NODE_INTERFACES_MAX)
+        return refuse(reply, ERROR_INVALID_PARAMETER, "more than %d interfaces",
+                      NODE_INTERFACES_MAX);
+    for (unsigned i = 0; i < list->count; i++)
+        if (!interface_facts_are_valid(&list->items[i]) ||
+            interface_list_find(&(struct interface_list){list->items, i}, &list->items[i]) != NULL)
+            return refuse(reply, ERROR_INVALID_PARAMETER, "interface %u", i);
+    return 0;
+}
+
+static struct net_interface *interface_of(const struct node *n, const struct interface_facts *f)
+{
+    for (unsigned k = 0; k < n->interface_count; k++)
+        if (interface_list_find(&(struct interface_list){f, 1}, &n->interfaces[k]->facts) != NULL)
+            return n->interfaces[k];
+    return NULL;
+}
+
+static bool ordinal_is_taken(const struct node *n, const char *adapter, uint32_t ordinal)
+{
+    for (unsigned k = 0; k < n->interface_count; k++)
+        if (n->interfaces[k]->ordinal == ordinal &&
+            name_equal(n->interfaces[k]->facts.adapter, adapter))
+            return true;
+    return false;
+}
+
+static void interface_add(struct cluster *c, struct node_record *n, const struct interface_facts *f)
+{
+    struct network *network = find_network_by_subnet(c, &f->address);
+    bool is_new = network == NULL;
+    uint32_t ordinal = 1;
+
+    if (is_new)
+        network = network_insert(c, ++c->networks.id_max, ip_format_subnet(&f->address).text,
+                                 &f->address);
+    while (ordinal_is_taken(&n->node, f->adapter, ordinal))
+        ordinal++;
+    struct net_interface *i = interface_insert(network, n, ++c->networks.id_max, ordinal, f);
+    if (is_new) {
+        network->state = network_state_of(network);
+        network_note(c, network, CAUSE_CREATED, NULL);
+    }
+    interface_note(c, i, CAUSE_CREATED, NULL);
+}
+
+static void interface_update(struct cluster *c, struct net_interface *i,
+                             const struct interface_facts *f)
+{
+    const struct interface_facts was = i->facts;
+    char text[64];
+
+    snprintf(text, sizeof text, "%s%s%s",
+             memcmp(&was.address, &f->address, sizeof f->address) != 0 ? ", Address" : "",
+             strcmp(was.hardware, f->hardware) != 0 ? ", HardwareAddress" : "",
+             was.carries_cluster != f->carries_cluster ? ", CarriesCluster" : "");
+    i->facts = *f;
+    if (text[0] != '\0')
+        interface_note(c, i, CAUSE_CONFIGURED, text + strlen(", "));
+    interface_settle(c, i, CAUSE_LINK_CHANGED);
+}
+
+uint32_t apply_node_interfaces(struct cluster *c, const struct command *cmd, struct reply *reply)
+{
+    const struct interface_list *list = &cmd->node_interfaces.list;
+    struct node_record *n = find_node(c, cmd->node_interfaces.node);
+    uint64_t left[NODE_INTERFACES_MAX]; /* Ids of the networks that have lost an interface. */
+    unsigned left_count = 0;
+    uint32_t code = cluster_level_check(c, cmd, reply);
+
+    if (code == 0)
+        code =
+            node_life_check(n, cmd->node_interfaces.node, cmd->node_interfaces.incarnation, reply);
+    if (code == 0)
+        code = list_check(list, reply);
+    if (code != 0)
+        return code;
+    for (unsigned k = n->node.interface_count; k-- > 0;) {
+        if (interface_list_find(list, &n->node.interfaces[k]->facts) != NULL)
+            continue;
+        left[left_count++] = n->node.interfaces[k]->network->id;
+        interface_remove(c, n->node.interfaces[k]);
+    }
+    for (unsigned k = 0; k < list->count; k++) {
+        struct net_interface *i = interface_of(&n->node, &list->items[k]);
+
+        if (i != NULL)
+            interface_update(c, i, &list->items[k]);
+        else
+            interface_add(c, n, &list->items[k]);
+    }
+    /* Settle the networks last: one whose address has only gone to another adapter stays. */
+    for (unsigned k = 0; k < n->node.interface_count; k++)
+        network_settle(c, n->node.interfaces[k]->network, CAUSE_LINK_CHANGED);
+    for (unsigned k = 0; k < left_count; k++)
+        if (find_network(c, left[k]) != NULL)
+            network_settle(c, find_network(c, left[k]), CAUSE_LINK_CHANGED);
+    return 0;
+}

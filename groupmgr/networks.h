@@ -1,0 +1,105 @@
+/* Networks and interfaces, as the nodes report them (docs/networks.md). Included by groupmgr.h.
+ *
+ * A network is a subnet. An interface is what one adapter of one node has in one network. Nobody
+ * creates or deletes them: a network exists while some member has an interface in it. */
+#ifndef HOLDFAST_GROUPMGR_NETWORKS_H
+#define HOLDFAST_GROUPMGR_NETWORKS_H
+
+#include "groupmgr/objects.h"
+
+enum {
+    NETWORKS_LEVEL = 3,
+    NODE_INTERFACES_MAX = 32,
+    ADAPTER_BYTES_MAX = 15,  /* As in Linux. */
+    HARDWARE_BYTES_MAX = 59, /* The 20 bytes of InfiniBand, as text. */
+};
+
+/* The numbers are those of Windows. Nothing probes which interfaces reach each other, so the states
+ * Partitioned (2) of a network and Unreachable (2) of an interface are never entered. */
+enum network_state { NETWORK_UNAVAILABLE = 0, NETWORK_DOWN = 1, NETWORK_UP = 3 };
+enum interface_state { INTERFACE_UNAVAILABLE = 0, INTERFACE_FAILED = 1, INTERFACE_UP = 3 };
+enum network_role { NETWORK_ROLE_NONE = 0, NETWORK_ROLE_CLUSTER = 1, NETWORK_ROLE_ALL = 3 };
+const char *network_state_name(enum network_state s);     /* "Down" */
+const char *interface_state_name(enum interface_state s); /* "Failed" */
+
+/* -------------------------------------------------------------- addresses */
+
+/* An IP address with the length of its prefix. Bytes beyond `len` are zero. */
+struct ip_address {
+    uint8_t len; /* 4 or 16. */
+    uint8_t prefix_length;
+    uint8_t bytes[16];
+};
+struct ip_text {
+    char text[52];
+};
+
+/* Read "10.0.0.80" or "2001:db8::80". A slash and what follows it are ignored: the prefix is the
+ * whole address. */
+bool ip_parse(const char *text, struct ip_address *ret);
+struct ip_text ip_format(const struct ip_address *a);        /* "10.0.0.80" */
+struct ip_text ip_format_subnet(const struct ip_address *a); /* "10.0.0.0/24" */
+struct ip_address ip_subnet(const struct ip_address *a);     /* With zeros after the prefix. */
+bool ip_same_subnet(const struct ip_address *a, const struct ip_address *b);
+/* Return whether the subnet of `subnet` contains the address of `a`. */
+bool ip_contains(const struct ip_address *subnet, const struct ip_address *a);
+
+/* ---------------------------------------------------------------- objects */
+
+/* What a node says of one of its interfaces. */
+struct interface_facts {
+    char adapter[ADAPTER_BYTES_MAX + 1];
+    char hardware[HARDWARE_BYTES_MAX + 1]; /* "": the adapter has no hardware address. */
+    struct ip_address address;
+    bool has_link;        /* The adapter is up and has a carrier. */
+    bool carries_cluster; /* The other nodes reach the node at this address. */
+};
+struct interface_list {
+    const struct interface_facts *items;
+    unsigned count;
+};
+
+bool interface_facts_are_valid(const struct interface_facts *f);
+bool interface_facts_equal(const struct interface_facts *a, const struct interface_facts *b);
+/* Find the item that is the same interface as `f`: it has the same adapter and subnet. */
+const struct interface_facts *interface_list_find(const struct interface_list *list,
+                                                  const struct interface_facts *f);
+
+struct net_interface {
+    uint64_t id;      /* Networks and interfaces share one sequence of ids. None is used twice. */
+    char *name;       /* "n1 - eth0", and "n1 - eth0 (2)" with `ordinal` 2. */
+    uint32_t ordinal; /* Among the node's interfaces on this adapter, from 1. */
+    uint32_t node;
+    struct network *network;
+    struct interface_facts facts;
+    enum interface_state state;
+};
+
+struct network {
+    uint64_t id;
+    char *name;
+    struct ip_address subnet;
+    enum network_state state;
+    struct net_interface **interfaces; /* By id; at least one. */
+    unsigned interface_count;
+    /* Common properties. */
+    char *description;
+    uint32_t role; /* enum network_role. */
+};
+
+/* Look-ups by name (without case) or GUID; NULL if there is none. */
+const struct network *cluster_network_by_name(const struct cluster *c, const char *name);
+const struct net_interface *cluster_interface_by_name(const struct cluster *c, const char *name);
+/* Get the networks by id: position 0 to cluster_network_count() - 1. */
+unsigned cluster_network_count(const struct cluster *c);
+const struct network *cluster_network_at(const struct cluster *c, unsigned position);
+/* Get the narrowest network that contains the address; NULL if none does. */
+const struct network *cluster_network_of(const struct cluster *c, const struct ip_address *a);
+bool network_carries_cluster(const struct network *n);
+
+/* The type of the resources that have an address in a network. */
+#define ADDRESS_TYPE "IP Address"
+/* Get the private property `name` of `r` if it is a text; else "". */
+const char *resource_private_text(const struct resource *r, const char *name);
+
+#endif

@@ -1,0 +1,75 @@
+/* The network adapters of a machine (node/adapters.h): eth0 carries the cluster, and eth1 is there,
+ * without a link, or gone. Without the feature `linked`, nodes say nothing of their interfaces. */
+#include "node/adapters.h"
+
+#include <stdlib.h>
+
+#include "base/memory.h"
+#include "tests/sim/redirect.h"
+#include "tests/sim/sim.h"
+
+enum { LOOK_EVERY_MS = 700 };
+
+struct adapters {
+    uv_timer_t timer;
+    struct adapter adapters[2];
+    struct adapter_address addresses[2];
+    struct ip_address own;
+    struct adapter_news news;
+    void (*looked)(void *data);
+    void *data;
+};
+
+/* As under a network manager, eth1 has its address only while it has a link. */
+static void on_look(uv_timer_t *timer)
+{
+    const struct machine *m = sim.current->machine;
+    struct adapters *a = timer->data;
+
+    for (uint8_t i = 0; i < 2; i++) {
+        a->adapters[i] = (struct adapter){.index = i,
+                                          .name = {'e', 't', 'h', (char)('0' + i)},
+                                          .has_link = i == 0 || m->eth1 == ETH1_UP};
+        a->addresses[i] =
+            (struct adapter_address){.adapter = i, .address = {4, 24, {10, i, 0, (uint8_t)m->id}}};
+    }
+    a->own = a->addresses[0].address;
+    a->own.prefix_length = 32;
+    a->news.survey = (struct adapter_survey){a->adapters,  m->eth1 == ETH1_GONE ? 1 : 2,
+                                             a->addresses, m->eth1 == ETH1_UP ? 2 : 1,
+                                             &a->own,      1};
+    adapters_choose(&a->news.survey, &a->news.choice);
+    a->looked(a->data);
+}
+
+struct adapters *adapters_open(uv_loop_t *loop, const char *own_address, void (*looked)(void *data),
+                               void *data)
+{
+    struct adapters *a = xcalloc(1, sizeof *a);
+
+    (void)own_address;
+    a->looked = looked;
+    a->data = data;
+    if (sim.profile.linked == 0)
+        return a;
+    uv_timer_init(loop, &a->timer);
+    a->timer.data = a;
+    uv_timer_start(&a->timer, on_look, 0, LOOK_EVERY_MS);
+    return a;
+}
+
+void adapters_close(struct adapters *a)
+{
+    if (sim.profile.linked != 0)
+        uv_close((uv_handle_t *)&a->timer, NULL);
+}
+
+void adapters_free(struct adapters *a)
+{
+    free(a);
+}
+
+const struct adapter_news *adapters_news(const struct adapters *a)
+{
+    return a->news.choice.count > 0 ? &a->news : NULL;
+}
