@@ -138,9 +138,12 @@ class Worker(threading.Thread):
         return f"c{self.number}-{self.calls}"
 
     def register(self):
-        """Descriptions of groups, and a property that only a handler reads."""
+        """Descriptions of groups, a property that only a handler reads, and the registry."""
         key = self.rng.choice(self.objects.registers)
         value = self.value()
+        if key.startswith("registry "):
+            self.registry(key, value)
+            return
         if key.startswith("resource "):
             name, get, put = key.partition(" ")[2], "resource.get", "resource.set"
             prop, view = "RecordFile", lambda r: r["properties"].get("RecordFile", "")
@@ -152,6 +155,15 @@ class Worker(threading.Thread):
         else:
             self.record("register", key, ["write", value], put, name=name,
                         properties={prop: value})
+
+    def registry(self, key, value):
+        place = {"key": key.partition(" ")[2], "value": "v"}
+        if self.rng.random() < 0.5:
+            self.record("register", key, ["read"], "registry.read",
+                        lambda found: found[0]["data"].decode() if found[0] else "", reads=[place])
+        else:
+            self.record("register", key, ["write", value], "registry.write",
+                        steps=[{"do": "set", "data": value.encode(), **place}])
 
     def lock(self):
         """To have made a group is to have the lock of its name; its description says who has."""

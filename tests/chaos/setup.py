@@ -14,7 +14,7 @@ READY_SECONDS = 120
 
 WORKED, STEADY, LOCKS = ("g1", "g2", "g3"), ("s1", "s2", "s3"), ("l1", "l2")
 PLAIN = ("r1", "r2")  # Groups of which only properties are set.
-REGISTERS = (*PLAIN, "g1", "resource r1-p", "resource r2-p")
+REGISTERS = (*PLAIN, "g1", "resource r1-p", "resource r2-p", "registry Chaos")
 
 
 def objects():
