@@ -71,6 +71,11 @@ KINDS = {
     "operation.get": Kind.READS,
     "type.list": Kind.READS,
     "type.get": Kind.READS,
+    "network.list": Kind.READS,
+    "network.get": Kind.READS,
+    "network.set": Kind.COMMAND,
+    "network.rename": Kind.COMMAND,
+    "interface.get": Kind.READS,
     "registry.get": Kind.READS,
     "registry.read": Kind.READS,
     "registry.write": Kind.COMMAND,
@@ -466,6 +471,25 @@ class TypeCalls(Family[Read, Changed]):
         return self._read("type.get", {"name": name, "stale": stale})
 
 
+class NetworkCalls(Family[Read, Changed]):
+    def list(self, *, stale: bool | None = None) -> Read:
+        return self._read("network.list", {"stale": stale})
+
+    def get(self, name: str, *, stale: bool | None = None) -> Read:
+        return self._read("network.get", {"name": name, "stale": stale})
+
+    def set(self, name: str, *, properties: Mapping[str, Any] | None = None) -> Changed:
+        return self._change("network.set", {"name": name, "properties": properties})
+
+    def rename(self, name: str, new_name: str) -> Changed:
+        return self._change("network.rename", {"name": name, "new_name": new_name})
+
+
+class InterfaceCalls(Family[Read, Changed]):
+    def get(self, name: str, *, stale: bool | None = None) -> Read:
+        return self._read("interface.get", {"name": name, "stale": stale})
+
+
 class RegistryCalls(Family[Read, Changed]):
     def get(self, key: str, *, data: bool | None = None, stale: bool | None = None) -> Read:
         return self._read("registry.get", {"key": key, "data": data, "stale": stale})
@@ -632,6 +656,14 @@ class ClusterCalls(Family[Read, Changed]):
     @property
     def type(self) -> TypeCalls[Read, Changed]:
         return TypeCalls(self._read, self._change)
+
+    @property
+    def network(self) -> NetworkCalls[Read, Changed]:
+        return NetworkCalls(self._read, self._change)
+
+    @property
+    def interface(self) -> InterfaceCalls[Read, Changed]:
+        return InterfaceCalls(self._read, self._change)
 
     @property
     def registry(self) -> RegistryCalls[Read, Changed]:
