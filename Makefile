@@ -392,6 +392,7 @@ help:
 	@echo "make valgrind   the unit tests under valgrind"
 	@echo "make fuzz       each fuzzer for SECONDS=60, or all in TOTAL=3600; ONLY=some of tests/fuzz"
 	@echo "make chaos      a real cluster broken at random for MINUTES=2; SEED= BACKEND= NODES=3 PROFILE="
+	@echo "make notifications  ports of the C API over KILLS=50 kills of their node, and their delay"
 	@echo "make elections  a hundred changes of leader per profile, under load: no lease may be lost"
 	@echo "make model      the lease protocol and its weakened variants, with spin; ONLY=variant"
 	@echo "make bench      commits and reads per second, beside bare libraft and etcd"
@@ -572,6 +573,17 @@ elections:
 	@$(MAKE) --no-print-directory MODE=release build
 	@HOLDFAST_TEST_MODE=release HOLDFAST_TEST_ELECTIONS=$(ELECTIONS) \
 	    /usr/bin/python3 -m pytest -q -s -p no:cacheprovider tests/cluster/test_elections.py
+
+# ---- notifications
+# Ports of the C API over KILLS kills of the node that they follow, and how fast they tell a change
+# (tests/cluster/test_notifications.py). About two minutes.
+KILLS = 50
+.PHONY: notifications
+notifications:
+	@scripts/deps --tests
+	@$(MAKE) --no-print-directory MODE=release build
+	@HOLDFAST_TEST_MODE=release HOLDFAST_TEST_KILLS=$(KILLS) \
+	    /usr/bin/python3 -m pytest -q -s -p no:cacheprovider tests/cluster/test_notifications.py
 
 # ---- scenarios
 # The golden scenarios (docs/internals/testing.md). `make scenarios ACCEPT=1` writes their

@@ -278,7 +278,8 @@ void queue_tell_loss(struct queue *q, const void *source, enum loss loss)
                                              ? CLUSTER_CHANGE_CLUSTER_RECONNECT_V2
                                              : CLUSTER_CHANGE_CLUSTER_LOST_NOTIFICATIONS_V2};
     const struct registration *told = NULL;
-    bool matters = loss == LOSS_OF_EVENTS || (loss == LOSS_OF_DETAILS && q->version == PORT_V2);
+    bool matters = (loss == LOSS_OF_EVENTS && q->version != PORT_OF_BATCHES) ||
+                   (loss == LOSS_OF_DETAILS && q->version == PORT_V2);
 
     pthread_mutex_lock(&q->mutex);
     for (const struct registered *entry = q->registrations; entry != NULL; entry = entry->next) {

@@ -178,6 +178,38 @@ static struct mirrored *new_object_tell(struct teller *t, enum handle_kind kind,
     return o;
 }
 
+/* Tell the states that have changed with that of `node`, and that have no events: the cluster
+ * records those of only a few of a node's interfaces (docs/networks.md). */
+static void unrecorded_links_tell(struct teller *t, const struct mirrored *node)
+{
+    enum { RECORDED = 4 };
+    unsigned count = 0;
+
+    for (const struct mirrored *o = t->mirror.by_id[HANDLE_INTERFACE]; o != NULL; o = o->by_id.next)
+        count += o->parent == node->id;
+    for (enum handle_kind kind = HANDLE_NETWORK; count > RECORDED && kind <= HANDLE_INTERFACE;
+         kind++) {
+        const struct value *all = NULL;
+
+        if (listing_get(t->session, kind, LISTING_STATES, &t->arena, &all) != ERROR_SUCCESS)
+            queue_tell_loss(t->queue, t->source, LOSS_OF_EVENTS);
+        for (uint32_t i = 0; i < answer_count(all); i++) {
+            struct mirrored *o = mirror_find(&t->mirror, kind, value_number(&all->items[i], "id"));
+            int state = (int)value_number(&all->items[i], "state_code");
+
+            if (o != NULL && o->state != state)
+                tell_state(t, o, state);
+        }
+    }
+}
+
+static void state_tell(struct teller *t, struct mirrored *o, const struct value *event)
+{
+    tell_state(t, o, (int)value_number(event, "to_code"));
+    if (o->kind == HANDLE_NODE)
+        unrecorded_links_tell(t, o);
+}
+
 /* A node that is evicted to be replaced stays a member until it comes back with another id. */
 static bool is_deleted(struct teller *t, const struct mirrored *o, const struct value *event)
 {
@@ -215,7 +247,7 @@ void tell_event(struct teller *t, const struct value *event)
     if (kind != HANDLE_RESOURCE || answer_is(event, "command", "resource-move"))
         tell_parent(t, o, parent_in(t, kind, event));
     if (value_number(event, "from_code") != value_number(event, "to_code"))
-        tell_state(t, o, (int)value_number(event, "to_code"));
+        state_tell(t, o, event);
     else if (answer_is(event, "cause", "configured"))
         configured_tell(t, o, event);
     if (changes_status(kind, event))
