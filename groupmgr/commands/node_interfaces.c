@@ -20,12 +20,15 @@ static uint32_t list_check(const struct interface_list *list, struct reply *repl
     return 0;
 }
 
-static struct net_interface *interface_of(const struct node *n, const struct interface_facts *f)
+/* Get the position of the interface that `f` describes; interface_count if `n` has none such. */
+static unsigned position_of(const struct node *n, const struct interface_facts *f)
 {
-    for (unsigned k = 0; k < n->interface_count; k++)
-        if (interface_list_find(&(struct interface_list){f, 1}, &n->interfaces[k]->facts) != NULL)
-            return n->interfaces[k];
-    return NULL;
+    unsigned k = 0;
+
+    while (k < n->interface_count &&
+           interface_list_find(&(struct interface_list){f, 1}, &n->interfaces[k]->facts) == NULL)
+        k++;
+    return k;
 }
 
 static bool ordinal_is_taken(const struct node *n, const char *adapter, uint32_t ordinal)
@@ -94,10 +97,10 @@ uint32_t apply_node_interfaces(struct cluster *c, const struct command *cmd, str
         interface_remove(c, n->node.interfaces[k]);
     }
     for (unsigned k = 0; k < list->count; k++) {
-        struct net_interface *i = interface_of(&n->node, &list->items[k]);
+        unsigned at = position_of(&n->node, &list->items[k]);
 
-        if (i != NULL)
-            interface_update(c, i, &list->items[k]);
+        if (at < n->node.interface_count)
+            interface_update(c, n->node.interfaces[at], &list->items[k]);
         else
             interface_add(c, n, &list->items[k]);
     }

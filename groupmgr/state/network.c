@@ -249,10 +249,10 @@ void networks_follow_id(struct node_record *n)
 
 void networks_forget_node(struct cluster *c, struct node_record *n)
 {
-    while (n->node.interface_count > 0) {
-        struct network *network = n->node.interfaces[0]->network;
+    for (unsigned k = n->node.interface_count; k-- > 0;) {
+        struct network *network = n->node.interfaces[k]->network;
 
-        interface_remove(c, n->node.interfaces[0]);
+        interface_remove(c, n->node.interfaces[k]);
         network_settle(c, network, CAUSE_EVICTED);
     }
 }

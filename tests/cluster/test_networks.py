@@ -52,7 +52,7 @@ def test_nodes_report_their_networks(site):
     assert {name: n["carries_cluster"] for name, n in networks.items()} == {
         "10.99.0.0/24": True, "10.77.0.0/24": False}
     second = networks["10.77.0.0/24"]
-    assert (second["address"], second["prefix_length"], second["state_code"]) == ("10.77.0.0", 24, 3)
+    assert [second[k] for k in ("address", "prefix_length", "state_code")] == ["10.77.0.0", 24, 3]
     one = site.client.ask("interface.get", name="N2 - eth1")
     assert (one["node"], one["address"], one["network_id"]) == ("n2", "10.77.0.2", second["id"])
     assert one["hardware_address"] in site.network.command("n2", "ip", "link", "show", "eth1")

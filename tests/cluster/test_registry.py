@@ -114,8 +114,9 @@ def test_a_follower_is_told_of_changes_that_a_snapshot_hides(cluster):
         last = follower.call("events.follow", registry=True)["registry_number"]
         os.kill(cluster.pid(behind), signal.SIGSTOP)
         try:
+            large = [put("Gap", "v", bytes(256 << 10))]
             for _ in range(400):  # 100 MB: the log is compacted more than once.
-                assert client.change("registry.write", steps=[put("Gap", "v", bytes(256 << 10))]) == 0
+                assert client.change("registry.write", steps=large) == 0
         finally:
             os.kill(cluster.pid(behind), signal.SIGCONT)
         while (change := next_change(follower))["changes"] is not None:
