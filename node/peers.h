@@ -10,7 +10,7 @@
  *   peer.barrier   {position}; with `glance`, a settled leader answers without a barrier
  *   peer.log       {term, index, leader, waiting}: where its log ends, and marks_is_waiting()
  *   peer.agent     nil: this node has that fence agent, and can use it
- *   peer.type      see node/api/type_search.c
+ *   peer.type, peer.control: see node/api/type_search.c and node/api/control.c
  *   peer.seen, peer.unlisted: see node/api/access.c and node/api/secure.c
  *   peer.mark, peer.watchdog, peer.output, peer.trouble: see node/marks.h, node/api/watchdog.c,
  *                  node/api/resource_logs.c and node/exposure.h

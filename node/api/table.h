@@ -1,7 +1,8 @@
 /* The table of all calls that the API answers: the rights that they need, their parameters and
  * their handlers. dispatch.c and whatif.c use it, and a test compares docs/api.md with it.
  *
- * A new call is a new row of table.c, and a handler in handlers.h. */
+ * A new call is a new row of table.c, and a handler in handlers.h. A new parameter goes last in its
+ * row, since clients may send them by position. `make python` then renews the Python client. */
 #ifndef HOLDFAST_NODE_API_TABLE_H
 #define HOLDFAST_NODE_API_TABLE_H
 

@@ -1,4 +1,4 @@
-"""A node's API as docs/api.md has it: one connection, one call after another."""
+"""A node's API as docs/wire.md has it: one connection, one call after another."""
 
 import contextlib
 import itertools
