@@ -3,11 +3,6 @@
 #include "base/text.h"
 #include "clusapi/object.h"
 
-uint32_t answer_count(const struct value *list)
-{
-    return list != NULL && list->type == VALUE_ARRAY ? list->len : 0;
-}
-
 const char *answer_text(const struct value *map, const char *key)
 {
     const char *text = "";

@@ -7,7 +7,10 @@
 #include "clusapi/handle.h"
 
 /* Get the number of items of `list`; 0 if it is NULL or no array. */
-uint32_t answer_count(const struct value *list);
+static inline uint32_t answer_count(const struct value *list)
+{
+    return list != NULL && list->type == VALUE_ARRAY ? list->len : 0;
+}
 /* Get the text under `key`; "" if there is none. */
 const char *answer_text(const struct value *map, const char *key);
 /* Get item `i` of a list of texts; "" if it is no text. */
