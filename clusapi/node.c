@@ -94,6 +94,11 @@ DWORD WINAPI PauseClusterNodeEx(HNODE hNode, BOOL bDrainNode, DWORD dwPauseFlags
         sink_str(params_add(&more, "target"), target->name);
     if (code == ERROR_SUCCESS)
         code = object_send(node, &call);
+    /* The cluster refuses a paused target as it does for a move. Windows has one code for both a
+     * paused target and one that is down. */
+    if (code == ERROR_SHARING_PAUSED && target != NULL &&
+        GetClusterNodeState(hNodeDrainTarget) == ClusterNodePaused)
+        code = ERROR_HOST_NODE_NOT_AVAILABLE;
     params_release(&more);
     handled_release(target);
     handled_release(node);
