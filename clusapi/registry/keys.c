@@ -135,6 +135,21 @@ LONG WINAPI ClusterRegOpenKey(HKEY hKey, LPCWSTR lpszSubKey, REGSAM samDesired, 
     return call_end(&c, code);
 }
 
+/* Create the key of a call. The cluster creates all keys above it too, and would so bring back the
+ * key of a handle that has been deleted. */
+static uint32_t key_create(struct key_call *c)
+{
+    const struct key_step steps[] = {{.does = "key-absent", .key = c->path},
+                                     {.does = "create-key", .key = c->path}};
+
+    if (!c->key->cluster_may_change)
+        return ERROR_ACCESS_DENIED;
+    uint32_t code = key_list(c->key->session, c->key->name, &c->arena, &c->content);
+    if (code != ERROR_SUCCESS)
+        return code == ERROR_FILE_NOT_FOUND ? ERROR_KEY_DELETED : code;
+    return store_write(c->key->session, steps, ARRAYSIZE(steps), NULL);
+}
+
 LONG WINAPI ClusterRegCreateKey(HKEY hKey, LPCWSTR lpszSubKey, DWORD dwOptions, REGSAM samDesired,
                                 LPSECURITY_ATTRIBUTES lpSecurityAttributes, PHKEY phkResult,
                                 LPDWORD lpdwDisposition)
@@ -147,12 +162,7 @@ LONG WINAPI ClusterRegCreateKey(HKEY hKey, LPCWSTR lpszSubKey, DWORD dwOptions, 
         return ERROR_INVALID_PARAMETER;
     uint32_t code = call_list(&c, hKey, lpszSubKey);
     if (code == ERROR_FILE_NOT_FOUND) {
-        const struct key_step steps[] = {{.does = "key-absent", .key = c.path},
-                                         {.does = "create-key", .key = c.path}};
-
-        code = c.key->cluster_may_change
-                   ? store_write(c.key->session, steps, ARRAYSIZE(steps), NULL)
-                   : ERROR_ACCESS_DENIED;
+        code = key_create(&c);
         if (code == ERROR_SUCCESS)
             disposition = REG_CREATED_NEW_KEY;
         else if (code == ERROR_CLUSTER_DATABASE_UPDATE_CONDITION_FAILED)
