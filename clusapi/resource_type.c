@@ -22,6 +22,18 @@ static uint32_t describe(struct session *s, const char *name, struct arena *a,
     return session_call(s, &(struct call){.method = "type.get", .name = name}, a, ret);
 }
 
+/* Give a made type the spelling of its key: the caller's may differ in case. */
+static uint32_t name_respell(struct session *s, struct arena *a, struct type *t)
+{
+    struct key_content all = {0};
+    uint32_t code = store_list(s, key_path_of_type("", a), a, &all);
+
+    for (unsigned i = 0; i < all.subkey_count; i++)
+        if (name_equal(all.subkeys[i].name, t->name))
+            t->name = all.subkeys[i].name;
+    return code;
+}
+
 uint32_t type_look_up_made(struct session *s, const char *name, struct arena *a, struct type *t)
 {
     *t = (struct type){.name = name};
@@ -32,6 +44,8 @@ uint32_t type_look_up_made(struct session *s, const char *name, struct arena *a,
     t->agent = key_value_text(key_value_find(&t->key, "DllName"), NULL, a);
     if (t->agent == NULL)
         t->key = (struct key_content){0};
+    else
+        code = name_respell(s, a, t);
     return code == ERROR_FILE_NOT_FOUND ? ERROR_SUCCESS : code;
 }
 
@@ -100,7 +114,7 @@ uint32_t type_resources(struct session *s, const struct type *t, struct arena *a
     for (uint32_t i = 0; code == ERROR_SUCCESS && i < answer_count(all); i++) {
         const char *name = "";
 
-        if (answer_is(&all->items[i], "type", answer_text(t->description, "name")))
+        if (answer_is(&all->items[i], "type", t->agent != NULL ? t->agent : t->name))
             code = type_name_of(s, &all->items[i], a, &name);
         if (name_equal(name, t->name))
             found[array->len++] = all->items[i];
@@ -219,8 +233,9 @@ static uint32_t type_delete(struct session *s, const char *name, struct arena *a
     uint32_t code = type_look_up(s, name, a, &t);
     if (code == ERROR_SUCCESS)
         code = type_resources(s, &t, a, &resources);
-    else if (t.agent != NULL) /* The agent was removed from the nodes before its name. */
-        code = ERROR_SUCCESS;
+    else if (t.agent != NULL && (code == ERROR_CLUSTER_RESOURCE_TYPE_NOT_FOUND ||
+                                 code == ERROR_CLUSTER_RESTYPE_NOT_SUPPORTED))
+        code = type_resources(s, &t, a, &resources); /* The agent is gone from the nodes. */
     if (code != ERROR_SUCCESS)
         return code;
     if (answer_count(resources) > 0)
