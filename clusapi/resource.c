@@ -122,6 +122,25 @@ CLUSTER_RESOURCE_STATE WINAPI GetClusterResourceState(HRESOURCE hResource, LPWST
 
 /* ------------------------------------------------------------- operations */
 
+/* Return whether an online has left `handle` Offline for good: it was not started, since something
+ * that it needs has failed, and no restart or failover is to come. */
+static bool provider_has_failed(HRESOURCE handle)
+{
+    struct object *o = handle_get(handle, HANDLE_RESOURCE);
+    const struct value *resource = NULL, *group = NULL;
+    struct arena a = {0};
+
+    if (o != NULL && object_fetch(o, &a, &resource) == ERROR_SUCCESS)
+        object_look_up(o->session, HANDLE_GROUP, answer_text(resource, "group"), &a, &group);
+    bool has_failed = value_number(resource, "state_code") == ClusterResourceOffline &&
+                      answer_count(value_get(resource, "providers")) > 0 &&
+                      value_number(group, "state_code") == ClusterGroupFailed &&
+                      !value_is_true(group, "recovers");
+    arena_release(&a);
+    handled_release(o);
+    return has_failed;
+}
+
 /* Make a change, and wait a moment for it to end in the state `goal`: many programs take any result
  * but 0 for a failure. */
 static DWORD operate(HRESOURCE resource, struct change *change, CLUSTER_RESOURCE_STATE goal)
@@ -135,6 +154,8 @@ static DWORD operate(HRESOURCE resource, struct change *change, CLUSTER_RESOURCE
         int state = object_read_state(resource, HANDLE_RESOURCE);
         if (state == (int)goal)
             code = ERROR_SUCCESS;
+        else if (state == ClusterResourceOffline && provider_has_failed(resource))
+            code = ERROR_CLUSTER_RESOURCE_PROVIDER_FAILED;
         if (state != ClusterResourceOnlinePending && state != ClusterResourceOfflinePending)
             break;
     }

@@ -144,7 +144,9 @@ DWORD WINAPI SetClusterGroupName(_In_ HGROUP hGroup, _In_ LPCWSTR lpszGroupName)
 /* Get the group's state and its owner. lpszNodeName, if not NULL, receives the owner's name. On
  * input, *lpcchNodeName is the size of the buffer in characters, including the NUL. On output, it
  * is the length of the name without the NUL. ERROR_MORE_DATA and ClusterGroupStateUnknown if the
- * name does not fit. */
+ * name does not fit.
+ * Unlike Windows: a group is PartialOnline, not Online, while an unneeded provider of an `or` is
+ * offline. It is Pending, not Failed, until its operation has ended. */
 CLUSTER_GROUP_STATE WINAPI GetClusterGroupState(_In_ HGROUP hGroup,
                                                 _Out_writes_to_opt_(*lpcchNodeName, *lpcchNodeName)
                                                     LPWSTR lpszNodeName,
@@ -161,6 +163,7 @@ DWORD WINAPI MoveClusterGroup(_In_ HGROUP hGroup, _In_opt_ HNODE hDestinationNod
  * resource of the group receives. The list is checked before anything is sent; a bad one gives
  * ERROR_INVALID_DATA or ERROR_INVALID_PARAMETER. With CLUSAPI_GROUP_ONLINE_SYNCHRONOUS the call
  * returns when the attempt has ended: 0, ERROR_RESOURCE_FAILED, or ERROR_GROUP_NOT_ONLINE.
+ * An operation that has to wait in the queue gives ERROR_CLUSTER_GROUP_QUEUED (5959).
  * Unlike Windows: a malformed input buffer is refused at once, before anything changes. */
 DWORD WINAPI OnlineClusterGroupEx(_In_ HGROUP hGroup, _In_opt_ HNODE hDestinationNode,
                                   _In_ DWORD dwOnlineFlags,
@@ -199,6 +202,7 @@ DWORD WINAPI ResumeClusterNode(HNODE hNode);
 #if CLUSAPI_VERSION >= CLUSAPI_VERSION_WINDOWS8
 DWORD WINAPI PauseClusterNodeEx(HNODE hNode, BOOL bDrainNode, DWORD dwPauseFlags,
                                 HNODE hNodeDrainTarget);
+/* Unlike Windows: dwResumeFlagsReserved must be 0; CLUSAPI_NODE_RESUME_FAILBACK_* give 87. */
 DWORD WINAPI ResumeClusterNodeEx(HNODE hNode, CLUSTER_NODE_RESUME_FAILBACK_TYPE eResumeFailbackType,
                                  DWORD dwResumeFlagsReserved);
 #endif
@@ -218,7 +222,8 @@ HRESOURCE WINAPI OpenClusterResourceEx(_In_ HCLUSTER hCluster, _In_ LPCWSTR lpsz
 BOOL WINAPI CloseClusterResource(_In_ HRESOURCE hResource);
 HCLUSTER WINAPI GetClusterFromResource(_In_ HRESOURCE hResource);
 /* Create a resource of a type of docs/resource-types.md, or of CreateClusterResourceType.
- * Unlike Windows: CLUSTER_RESOURCE_SEPARATE_MONITOR is only noted. */
+ * Unlike Windows: CLUSTER_RESOURCE_SEPARATE_MONITOR is only noted. The group's owner need not have
+ * the type yet. */
 HRESOURCE WINAPI CreateClusterResource(_In_ HGROUP hGroup, _In_ LPCWSTR lpszResourceName,
                                        _In_ LPCWSTR lpszResourceType, _In_ DWORD dwFlags);
 /* ERROR_INVALID_STATE unless the resource is Offline or Failed. */
@@ -233,14 +238,16 @@ GetClusterResourceState(_In_ HRESOURCE hResource,
                         _Out_writes_to_opt_(*lpcchGroupName, *lpcchGroupName) LPWSTR lpszGroupName,
                         _Inout_opt_ LPDWORD lpcchGroupName);
 
-/* Returns 0 if the resource has its new state within a second, else ERROR_IO_PENDING. */
+/* Returns 0 if the resource has its new state within a second, else ERROR_IO_PENDING. If a provider
+ * fails within that second, and no restart or failover is to come, an online returns 5942. */
 DWORD WINAPI OnlineClusterResource(_In_ HRESOURCE hResource);
 DWORD WINAPI OfflineClusterResource(_In_ HRESOURCE hResource);
 DWORD WINAPI RestartClusterResource(HRESOURCE hResource, DWORD dwFlags);
 /* ERROR_RESMON_INVALID_STATE unless the resource is Online. */
 DWORD WINAPI FailClusterResource(_In_ HRESOURCE hResource);
 
-/* Add or remove a possible owner. */
+/* Add or remove a possible owner.
+ * Unlike Windows: a node that lacks the type may be added. A move to it gives 5079. */
 DWORD WINAPI AddClusterResourceNode(HRESOURCE hResource, HNODE hNode);
 DWORD WINAPI RemoveClusterResourceNode(HRESOURCE hResource, HNODE hNode);
 /* Move a resource to another group, with all resources that dependencies connect it to. */
