@@ -231,11 +231,10 @@ static uint32_t type_delete(struct session *s, const char *name, struct arena *a
     struct type t;
 
     uint32_t code = type_look_up(s, name, a, &t);
-    if (code == ERROR_SUCCESS)
+    bool agent_is_gone = t.agent != NULL && (code == ERROR_CLUSTER_RESOURCE_TYPE_NOT_FOUND ||
+                                             code == ERROR_CLUSTER_RESTYPE_NOT_SUPPORTED);
+    if (code == ERROR_SUCCESS || agent_is_gone)
         code = type_resources(s, &t, a, &resources);
-    else if (t.agent != NULL && (code == ERROR_CLUSTER_RESOURCE_TYPE_NOT_FOUND ||
-                                 code == ERROR_CLUSTER_RESTYPE_NOT_SUPPORTED))
-        code = type_resources(s, &t, a, &resources); /* The agent is gone from the nodes. */
     if (code != ERROR_SUCCESS)
         return code;
     if (answer_count(resources) > 0)
