@@ -113,3 +113,24 @@ uint32_t error_from_errno(int errnum)
     }
     return ERROR_GEN_FAILURE;
 }
+
+bool error_is_transient(uint32_t code)
+{
+    switch (code) {
+    case ERROR_NOT_READY:
+    case ERROR_CONNECTION_ABORTED:
+    case ERROR_TIMEOUT:
+    case RPC_S_INVALID_BINDING:
+    case RPC_S_SERVER_UNAVAILABLE:
+    case RPC_S_SERVER_TOO_BUSY:
+    case RPC_S_CALL_FAILED:
+    case RPC_S_CALL_FAILED_DNE:
+    case EPT_S_NOT_REGISTERED:
+    case ERROR_CLUSTER_NODE_NOT_READY:
+    case ERROR_CLUSTER_NODE_SHUTTING_DOWN:
+    case ERROR_CLUSTER_NO_QUORUM:
+        return true;
+    default:
+        return false;
+    }
+}

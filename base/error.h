@@ -4,6 +4,7 @@
 #ifndef HOLDFAST_BASE_ERROR_H
 #define HOLDFAST_BASE_ERROR_H
 
+#include <stdbool.h>
 #include <stdint.h>
 
 /* Defines ERROR_... as an enum; base/error_list.h is the table itself. Include this header before
@@ -19,5 +20,8 @@ const char *error_name(uint32_t code);   /* "ERROR_GROUP_NOT_FOUND"; or "unknown
 const char *error_text(uint32_t code);   /* The meaning, without a full stop. */
 const char *error_advice(uint32_t code); /* Advice on what to do, or "". */
 uint32_t error_from_errno(int errnum);   /* The code nearest to `errnum`; 0 for 0. */
+/* Return whether `code` says nothing about a call itself: another node, or the same one later, may
+ * well carry it out. Clients repeat such calls. */
+bool error_is_transient(uint32_t code);
 
 #endif

@@ -8,6 +8,7 @@
 
 #include "base/clock.h"
 #include "base/error.h"
+#include "clusapi/reason.h"
 #include "net/once.h"
 
 enum {
@@ -59,17 +60,21 @@ uint32_t connection_open(struct connection *c, unsigned timeout_ms)
     const char *message = NULL;
     struct bytes params = BYTES_INIT;
     struct arena a = {0};
+    char *why = NULL;
 
     assert(c->client == NULL);
     c->refused = false;
     struct login_choice login = route_login(c->route);
-    uint32_t code = login_connect_with(&login, &c->address, connect_ms, &c->client, NULL);
+    uint32_t code = login_connect_with(&login, &c->address, connect_ms, &c->client, &why);
+    reason_tell(code, c->address.host, why);
+    free(why);
     if (code != ERROR_SUCCESS) {
         c->client = NULL;
         return code;
     }
     call_encode(&call, NULL, timeout_ms, &params);
     code = client_call(c->client, call.method, &params, timeout_ms, &a, &status, &message);
+    reason_tell(code, call.method, message);
     c->refused = code == ERROR_ACCESS_DENIED;
     if (code == ERROR_SUCCESS && !route_learn(c->route, &c->address, status))
         code = RPC_S_SERVER_UNAVAILABLE;
@@ -80,29 +85,6 @@ uint32_t connection_open(struct connection *c, unsigned timeout_ms)
     bytes_release(&params);
     arena_release(&a);
     return code;
-}
-
-/* True if `code` says nothing about the call itself: another node, or the same one later, may
- * well carry it out. */
-static bool is_transient(uint32_t code)
-{
-    switch (code) {
-    case ERROR_NOT_READY:
-    case ERROR_CONNECTION_ABORTED:
-    case ERROR_TIMEOUT:
-    case RPC_S_INVALID_BINDING:
-    case RPC_S_SERVER_UNAVAILABLE:
-    case RPC_S_SERVER_TOO_BUSY:
-    case RPC_S_CALL_FAILED:
-    case RPC_S_CALL_FAILED_DNE:
-    case EPT_S_NOT_REGISTERED:
-    case ERROR_CLUSTER_NODE_NOT_READY:
-    case ERROR_CLUSTER_NODE_SHUTTING_DOWN:
-    case ERROR_CLUSTER_NO_QUORUM:
-        return true;
-    default:
-        return false;
-    }
 }
 
 static void sleep_ms(uint64_t ms)
@@ -137,7 +119,7 @@ void connection_leave(struct connection *c)
  * its own. */
 static uint32_t open_failure(const struct connection *c, uint32_t code)
 {
-    if (is_transient(code) || (c->refused && route_has_answered(c->route, &c->address)))
+    if (error_is_transient(code) || (c->refused && route_has_answered(c->route, &c->address)))
         return code;
     return RPC_S_SERVER_UNAVAILABLE;
 }
@@ -169,9 +151,10 @@ static uint32_t connection_attempt(struct connection *c, const struct call *call
             once_note(once, code);
         bytes_release(&params);
     }
+    reason_tell(code, call->method, message);
     if (call->ret_message != NULL)
         *call->ret_message = message != NULL ? message : "";
-    if (is_transient(code))
+    if (error_is_transient(code))
         connection_close(c);
     return code;
 }
@@ -189,7 +172,7 @@ uint32_t connection_call(struct connection *c, const struct call *call, unsigned
         bool fresh = c->client == NULL;
         unsigned open_ms = backoff_ms == BACKOFF_MS_MIN ? OPEN_FIRST_MS : ATTEMPT_MS;
         uint32_t code = connection_attempt(c, call, &once, open_ms, left_ms, a, ret_result);
-        if (!is_transient(code) && c->client != NULL)
+        if (!error_is_transient(code) && c->client != NULL)
             return code;
         uint64_t now_ms = clock_boot_ms();
         if (now_ms >= deadline_ms || code == ERROR_ACCESS_DENIED || once_is_over(&once, code)) {

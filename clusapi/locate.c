@@ -5,6 +5,7 @@
 
 #include "base/text.h"
 #include "clusapi/answer.h"
+#include "clusapi/reason.h"
 #include "clusapi/session.h"
 #include "clusapi/wide.h"
 
@@ -24,6 +25,7 @@ static uint32_t login_target(const char *name, struct target *ret)
     char *why = NULL;
     uint32_t code = login_choose(name, &ret->login, &ret->addresses, &why);
 
+    reason_tell(code, "login", why);
     free(why);
     return code;
 }

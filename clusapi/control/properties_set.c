@@ -2,6 +2,7 @@
 #include "base/text.h"
 #include "clusapi/answer.h"
 #include "clusapi/control/properties.h"
+#include "clusapi/reason.h"
 #include "clusapi/wide.h"
 
 static const char *const set_calls[HANDLE_KIND_COUNT] = {
@@ -21,11 +22,22 @@ static bool is_same_kind(uint32_t a, uint32_t b)
     return a == b || (a == REG_SZ && b == REG_EXPAND_SZ);
 }
 
+/* Return whether `v` is a property that only Windows has, with the value that turns it off.
+ * Installers set these along with the others. */
+static bool is_without_effect(const struct key_value *v, struct arena *a)
+{
+    if (name_equal(v->name, "UseNetworkName") || name_equal(v->name, "InteractWithDesktop"))
+        return key_value_dword(v, 1) == 0;
+    return name_equal(v->name, "StartupParameters") && key_value_text(v, "-", a)[0] == '\0';
+}
+
 /* Compare `list` with `present`. A common property must be there, with the same format. Whether a
  * private property is right is for the cluster to say. */
-static uint32_t differences_find(struct proplist list, const struct proplist_builder *present,
-                                 enum property_set set, struct arena *a, struct differences *ret)
+static uint32_t differences_find(const struct subject *of, enum property_set set,
+                                 struct proplist list, const struct proplist_builder *present,
+                                 struct differences *ret)
 {
+    struct arena *a = of->arena;
     struct proplist have = wide_list_of(present);
     struct proplist_property wanted, had;
 
@@ -36,7 +48,11 @@ static uint32_t differences_find(struct proplist list, const struct proplist_bui
         bool fits = known && is_same_kind(key_value_of_property("", &had.value).type, v.type);
 
         if (set == PROPERTIES_COMMON && !fits)
-            return ERROR_INVALID_PARAMETER;
+            return reason_tell(ERROR_INVALID_PARAMETER, v.name,
+                               known ? "the property has another format"
+                                     : "there is no such common property that can be set");
+        if (!known && of->kind == HANDLE_RESOURCE && is_without_effect(&v, a))
+            continue;
         if (!fits || had.value.len != v.len || memcmp(had.value.data, v.data, v.len) != 0)
             ret->values[ret->count++] = v;
     }
@@ -75,7 +91,7 @@ static uint32_t settings_encode(struct subject *of, enum property_set set, struc
         if (!name_equal(d.values[i].name, "PersistentState"))
             continue;
         if (key_value_dword(&d.values[i], 0) > 1)
-            return ERROR_INVALID_PARAMETER;
+            return reason_tell(ERROR_INVALID_PARAMETER, d.values[i].name, "give 0 or 1");
         sink_bool(params_add(more, "persistent"), key_value_dword(&d.values[i], 0) == 1);
         d.values[i] = d.values[--d.count];
         break;
@@ -84,11 +100,13 @@ static uint32_t settings_encode(struct subject *of, enum property_set set, struc
     sink_map(s, d.count);
     for (unsigned i = 0; i < d.count; i++) {
         if (!property_encode(&d.values[i], s, of->arena))
-            return ERROR_INVALID_PARAMETER;
+            return reason_tell(ERROR_INVALID_PARAMETER, d.values[i].name,
+                               "give a DWORD, a text or a list of texts");
         /* The cluster has one list for both sets, and would set the common property. */
         for (uint32_t j = 0; set == PROPERTIES_PRIVATE && j < answer_count(common); j++)
             if (name_equal(answer_text_at(common, j), d.values[i].name))
-                return ERROR_INVALID_PARAMETER;
+                return reason_tell(ERROR_INVALID_PARAMETER, d.values[i].name,
+                                   "this is a common property");
     }
     return ERROR_SUCCESS;
 }
@@ -135,7 +153,7 @@ uint32_t properties_set(struct subject *of, enum property_set set, struct propli
     proplist_builder_init(&present, PROPLIST_WCHAR);
     uint32_t code = properties_get(of, set, &present);
     if (code == ERROR_SUCCESS)
-        code = differences_find(list, &present, set, of->arena, &d);
+        code = differences_find(of, set, list, &present, &d);
     proplist_builder_release(&present);
     if (code != ERROR_SUCCESS || d.count == 0)
         return code;

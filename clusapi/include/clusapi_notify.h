@@ -50,7 +50,8 @@ DWORD WINAPI RegisterClusterNotifyV2(HCHANGE hChange, NOTIFY_FILTER_AND_TYPE Fil
 DWORD WINAPI RegisterClusterResourceTypeNotifyV2(HCHANGE hChange, HCLUSTER hCluster, LONGLONG Flags,
                                                  LPCWSTR resTypeName, DWORD_PTR dwNotifyKey);
 
-/* Unlike Windows: properties, owners and dependencies in the buffer are read just after the change,
+/* A call with sizes and without any buffer gives ERROR_MORE_DATA, and keeps the notification.
+ * Unlike Windows: properties, owners and dependencies in the buffer are read just after the change,
  * and may be newer than it. States are those of the change. */
 DWORD WINAPI GetClusterNotifyV2(HCHANGE hChange, DWORD_PTR *lpdwNotifyKey,
                                 PNOTIFY_FILTER_AND_TYPE pFilterAndType, BYTE *buffer,

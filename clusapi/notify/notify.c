@@ -74,6 +74,25 @@ static uint32_t wanted_fill(const struct notification *n, void *data)
     return code;
 }
 
+/* Return whether the caller asks for sizes, and for nothing that has a size. */
+static bool wants_only_sizes(const struct wanted *w)
+{
+    bool has_size = w->buffer_size != NULL, has_buffer = w->buffer != NULL;
+
+    for (size_t i = 0; i < ARRAYSIZE(w->texts); i++) {
+        has_size |= w->texts[i].length != NULL;
+        has_buffer |= w->texts[i].buffer != NULL;
+    }
+    return has_size && !has_buffer;
+}
+
+/* Fill in the sizes, and keep the notification for the call that will bring the buffers. */
+static uint32_t sizes_fill(const struct notification *n, void *data)
+{
+    wanted_fill(n, data);
+    return ERROR_MORE_DATA;
+}
+
 /* ----------------------------------------------------------- first version */
 
 HCHANGE WINAPI CreateClusterNotifyPort(HCHANGE hChange, HCLUSTER hCluster, DWORD dwFilter,
@@ -151,7 +170,8 @@ DWORD WINAPI GetClusterNotifyV2(HCHANGE hChange, DWORD_PTR *lpdwNotifyKey,
                                  {lpszParentId, lpcchParentId},
                                  {lpszType, lpcchType}}};
 
-    return port_take(hChange, PORT_V2, dwMilliseconds, wanted_fill, &w);
+    return port_take(hChange, PORT_V2, dwMilliseconds,
+                     wants_only_sizes(&w) ? sizes_fill : wanted_fill, &w);
 }
 
 DWORD WINAPI GetNotifyEventHandle(HCHANGE hChange, LPHANDLE lphTargetEvent)

@@ -89,8 +89,8 @@ static uint32_t shown_get(struct session *s, const char *path, struct arena *a, 
     if (m.form == STORED_ONLY || m.form == FOLDER)
         return ERROR_SUCCESS;
     uint32_t code = subject_find(&ret->subject, &m);
-    if (code != ERROR_SUCCESS || m.kind == HANDLE_NONE)
-        return code;
+    if (code != ERROR_SUCCESS || ret->subject.type.agent != NULL)
+        return code; /* The properties of a type that a program has made are stored. */
     proplist_builder_init(&list, PROPLIST_WCHAR);
     if (m.form == OBJECT)
         code = properties_get(&ret->subject, PROPERTIES_READ_ONLY, &list);
@@ -264,6 +264,22 @@ uint32_t key_path_under(const struct object *o, LPCWSTR below, struct arena *a, 
     return code;
 }
 
+/* Clear what follows the end of a text. Programs often pass a whole buffer, whose rest need not be
+ * characters. */
+static void rest_clear(uint32_t type, uint8_t *data, size_t size)
+{
+    size_t at = 0, len;
+
+    if (type != REG_SZ && type != REG_EXPAND_SZ && type != REG_MULTI_SZ)
+        return;
+    do {
+        len = proplist_text_len(data + at, size - at, PROPLIST_WCHAR);
+        at += len + sizeof(WCHAR);
+    } while (type == REG_MULTI_SZ && len > 0 && at < size);
+    if (at < size)
+        memset(data + at, 0, size - at);
+}
+
 uint32_t key_value_of_caller(LPCWSTR name, DWORD type, const void *data, DWORD size,
                              struct arena *a, struct key_value *ret)
 {
@@ -272,6 +288,7 @@ uint32_t key_value_of_caller(LPCWSTR name, DWORD type, const void *data, DWORD s
     uint8_t *copy = arena_alloc(a, size + 1);
     if (size > 0)
         memcpy(copy, data, size);
+    rest_clear(type, copy, size);
     *ret = (struct key_value){"", type, copy, size};
     return name != NULL ? wide_to_utf8(name, NAME_BYTES_MAX, a, &ret->name) : ERROR_SUCCESS;
 }

@@ -26,13 +26,14 @@ struct control_run {
 
 /* ---------------------------------------------------------------- the answer */
 
-/* Take an error code from the start of `*words`; 0 if there is none. */
+/* Take an error code from the start of `*words`; 0 if there is none. A transient code stays in the
+ * words, since clients would take it for the cluster's and repeat the call. */
 static uint32_t take_code(const char **words)
 {
     size_t digits = strspn(*words, "0123456789");
     unsigned long long code = strtoull(*words, NULL, 10);
 
-    if (digits == 0 || code == 0 || code > UINT32_MAX ||
+    if (digits == 0 || code == 0 || code > UINT32_MAX || error_is_transient((uint32_t)code) ||
         ((*words)[digits] != ' ' && (*words)[digits] != '\0'))
         return 0;
     *words += digits + strspn(*words + digits, " ");

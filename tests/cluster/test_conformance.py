@@ -102,6 +102,14 @@ def test_the_library_conforms(program, cluster, node):
     assert codes & CANNOT_OCCUR.keys() == set()
 
 
+def test_the_reasons_of_errors_are_told_on_request(program, cluster, monkeypatch, capfd):
+    run(program, cluster, "n1", "habits")
+    assert "clusapi:" not in capfd.readouterr().err
+    monkeypatch.setenv("HOLDFAST_DEBUG_OUTPUT", "1")
+    run(program, cluster, "n1", "habits")
+    assert re.search(r"clusapi: resource.set: .*UseNetworkName.* \(87 ", capfd.readouterr().err)
+
+
 def test_the_library_conforms_when_nodes_stop_leave_and_join(program, monkeypatch, tmp_path):
     with Cluster(secured=False) as own:
         monkeypatch.setenv("OCF_ROOT", str(tmp_path))  # The node that joins finds no agents.

@@ -1,0 +1,79 @@
+/* What programs do that no page asks for, but that works on Windows. */
+#include "ports.h"
+
+static void properties_without_effect(void)
+{
+    HGROUP group = group_on(L"habits", n1);
+    HRESOURCE program = CreateClusterResource(group, L"program", L"Generic Application", 0);
+    HRESOURCE service = CreateClusterResource(group, L"service", L"Generic Service", 0);
+
+    list_of_text(L"CommandLine", L"exec sleep 1000");
+    list_add_dword(L"UseNetworkName", 0);
+    list_add_dword(L"InteractWithDesktop", 0);
+    OK(control_put(program, CLUSCTL_RESOURCE_SET_PRIVATE_PROPERTIES));
+    OK(control_get(program, CLUSCTL_RESOURCE_GET_PRIVATE_PROPERTIES));
+    SAYS(L"exec sleep 1000", out_text(L"CommandLine"));
+    GIVES(87, dword_set(program, CLUSCTL_RESOURCE_SET_PRIVATE_PROPERTIES, L"UseNetworkName", 1));
+    GIVES(87, dword_set(program, CLUSCTL_RESOURCE_SET_PRIVATE_PROPERTIES, L"UseNetwork", 0));
+
+    list_of_text(L"ServiceName", L"nginx");
+    list_add_text(L"StartupParameters", L"");
+    OK(control_put(service, CLUSCTL_RESOURCE_SET_PRIVATE_PROPERTIES));
+    GIVES(87,
+          text_set(service, CLUSCTL_RESOURCE_SET_PRIVATE_PROPERTIES, L"StartupParameters", L"-v"));
+    group_end(group, program, service, NULL);
+}
+
+static void texts_with_a_whole_buffer(void)
+{
+    HKEY key = key_begin(L"Habits");
+    WCHAR buffer[16];
+
+    memset(buffer, 0xcc, sizeof buffer);
+    memcpy(buffer, L"ok", sizeof L"ok");
+    OK(ClusterRegSetValue(key, L"One", REG_SZ, (const BYTE *)buffer, sizeof buffer));
+    OK(ClusterRegQueryValue(key, L"One", NULL, out.bytes, space(sizeof out)));
+    SAYS(L"ok", out.text);
+    IS(sizeof buffer, size);
+
+    memcpy(buffer, L"a\0b\0", sizeof L"a\0b\0");
+    OK(ClusterRegSetValue(key, L"Two", REG_MULTI_SZ, (const BYTE *)buffer, sizeof buffer));
+    OK(ClusterRegQueryValue(key, L"Two", NULL, out.bytes, space(sizeof out)));
+    CHECK(multi_has(out.text, L"b"));
+    key_end(key, L"Habits");
+}
+
+static void properties_of_a_type_in_its_key(void)
+{
+    HKEY key = GetClusterResourceTypeKey(cluster, L"Generic Application", KEY_READ);
+
+    OK(ClusterRegQueryValue(key, L"Name", NULL, out.bytes, space(sizeof out)));
+    SAYS(L"Generic Application", out.text);
+    OK(ClusterRegCloseKey(key));
+}
+
+static void sizes_before_the_notification(void)
+{
+    NOTIFY_FILTER_AND_TYPE filter = {CLUSTER_OBJECT_TYPE_CLUSTER,
+                                     CLUSTER_CHANGE_CLUSTER_GROUP_ADDED_V2};
+    HCHANGE port = CreateClusterNotifyPortV2(INVALID_HANDLE_VALUE, cluster, &filter, 1, 0);
+    HGROUP group = group_on(L"measured", n1);
+    DWORD_PTR key = 0;
+
+    GIVES(234, GetClusterNotifyV2(port, &key, &filter, NULL, space(0), NULL, NULL, NULL, NULL, NULL,
+                                  room(0), NULL, NULL, PATIENCE_MS));
+    IS(wcslen(L"measured"), length);
+    OK(GetClusterNotifyV2(port, &key, &filter, NULL, NULL, NULL, NULL, NULL, NULL, INTO_TEXT, NULL,
+                          NULL, 0));
+    SAYS(L"measured", text);
+    CloseClusterNotifyPort(port);
+    group_end(group, NULL);
+}
+
+void habit_checks(void)
+{
+    properties_without_effect();
+    texts_with_a_whole_buffer();
+    properties_of_a_type_in_its_key();
+    sizes_before_the_notification();
+}
