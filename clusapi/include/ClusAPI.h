@@ -291,6 +291,8 @@ DWORD WINAPI OfflineClusterResourceEx2(HRESOURCE hResource, DWORD dwOfflineFlags
                                        DWORD cbInBufferSize, LPCWSTR lpszReason);
 #endif
 
+#include "clusapi_pointers.h"
+
 #pragma GCC visibility pop
 #ifdef __cplusplus
 }

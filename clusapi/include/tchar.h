@@ -90,6 +90,7 @@ typedef wint_t _TINT;
 #define _sctprintf _scwprintf
 #define _vsctprintf _vscwprintf
 #define _stscanf swscanf
+#define _stscanf_s swscanf_s
 #define _putts _putws
 #define _fputts fputws
 #define _puttchar putwchar

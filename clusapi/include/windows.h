@@ -70,6 +70,7 @@
 /* A program that has its own versions of the functions below can leave them all out. */
 #ifndef HOLDFAST_MINIMAL_WINDOWS
 #include "windows_crt.h"
+#include "windows_hive.h"
 #include "windows_printf.h"
 #include "windows_system.h"
 #include "windows_text.h"

@@ -77,6 +77,11 @@ int WINAPI wvsprintfA(LPSTR to, LPCSTR format, va_list arguments);
 #define wsprintf wsprintfW
 #define wvsprintf wvsprintfW
 
+/* These take the size of the buffer, in characters, after each pointer for %s, %c or %[. A text
+ * that does not fit ends the scan, and leaves the buffer empty. %ld takes 32 bits. */
+int sscanf_s(const char *text, const char *format, ...);
+int swscanf_s(const wchar_t *text, const wchar_t *format, ...);
+
 /* The standard's functions, for windows_stdio.h. */
 int holdfast_kinds_fprintf(holdfast_kinds kinds, FILE *stream, const char *format, ...);
 int holdfast_kinds_snprintf(holdfast_kinds kinds, char *to, size_t size, const char *format, ...);
@@ -84,6 +89,7 @@ int holdfast_kinds_fwprintf(holdfast_kinds kinds, FILE *stream, const wchar_t *f
 int holdfast_kinds_swprintf(holdfast_kinds kinds, wchar_t *to, size_t size, const wchar_t *format,
                             ...);
 int holdfast_kinds_swscanf(holdfast_kinds kinds, const wchar_t *text, const wchar_t *format, ...);
+int holdfast_kinds_fwscanf(holdfast_kinds kinds, FILE *stream, const wchar_t *format, ...);
 int holdfast_vprintf(const char *format, va_list arguments);
 int holdfast_vfprintf(FILE *stream, const char *format, va_list arguments);
 int holdfast_vsprintf(char *to, const char *format, va_list arguments);

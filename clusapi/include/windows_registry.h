@@ -1,5 +1,5 @@
-/* The constants of the registry, for the cluster's: the ClusterReg functions of ClusAPI.h. The
- * registry of the machine, with RegOpenKey() and its kin, does not exist. Part of windows.h. */
+/* The constants of the registry, for the cluster's: the ClusterReg functions of ClusAPI.h, and
+ * those of windows_hive.h. Part of windows.h. */
 #ifndef HOLDFAST_WINDOWS_REGISTRY_H
 #define HOLDFAST_WINDOWS_REGISTRY_H
 

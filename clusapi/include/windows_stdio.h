@@ -83,6 +83,8 @@ extern "C++" {
     holdfast_kinds_fwprintf(HOLDFAST_KINDS(__VA_ARGS__), stream, __VA_ARGS__)
 #define swprintf(to, size, ...) \
     holdfast_kinds_swprintf(HOLDFAST_KINDS(__VA_ARGS__), to, size, __VA_ARGS__)
+#define fwscanf(stream, ...) \
+    holdfast_kinds_fwscanf(HOLDFAST_KINDS(__VA_ARGS__), stream, __VA_ARGS__)
 #define swscanf(text, ...) holdfast_kinds_swscanf(HOLDFAST_KINDS(__VA_ARGS__), text, __VA_ARGS__)
 
 #else
@@ -158,6 +160,10 @@ template <typename... A> inline int snprintf(char *to, size_t size, const char *
 {
     return holdfast_kinds_snprintf(HOLDFAST_KINDS_OF(A), to, size, format, a...);
 }
+template <typename... A> inline int fwscanf(FILE *stream, const wchar_t *format, A... a)
+{
+    return holdfast_kinds_fwscanf(HOLDFAST_KINDS_OF(A), stream, format, a...);
+}
 template <typename... A> inline int swscanf(const wchar_t *text, const wchar_t *format, A... a)
 {
     return holdfast_kinds_swscanf(HOLDFAST_KINDS_OF(A), text, format, a...);
@@ -192,6 +198,7 @@ using ::fprintf;
 using ::fputwc;
 using ::fputws;
 using ::fwprintf;
+using ::fwscanf;
 using ::printf;
 using ::putwchar;
 using ::snprintf;

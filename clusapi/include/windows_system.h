@@ -1,4 +1,4 @@
-/* Memory, time, the environment and the name of the computer. Part of windows.h.
+/* Memory, time, the environment, the name of the computer, libraries. Part of windows.h.
  *
  * Any thread. On failure a function returns FALSE, 0 or NULL, and GetLastError() gives the reason.
  * Names without W or A stand for the wide function. */
@@ -95,6 +95,29 @@ BOOL WINAPI GetComputerNameExW(COMPUTER_NAME_FORMAT NameType, LPWSTR lpBuffer, L
 BOOL WINAPI GetComputerNameExA(COMPUTER_NAME_FORMAT NameType, LPSTR lpBuffer, LPDWORD nSize);
 #define GetComputerName GetComputerNameW
 #define GetComputerNameEx GetComputerNameExW
+
+/* Get $TMPDIR, or /tmp, with a slash at its end. Returns as GetEnvironmentVariable does. */
+DWORD WINAPI GetTempPathW(DWORD nBufferLength, LPWSTR lpBuffer);
+DWORD WINAPI GetTempPathA(DWORD nBufferLength, LPSTR lpBuffer);
+#define GetTempPath GetTempPathW
+
+/* ---------------------------------------------------------------- libraries */
+
+typedef void(WINAPI *FARPROC)(void); /* Compilers let this type be cast to that of any function. */
+#define LOAD_WITH_ALTERED_SEARCH_PATH 0x008U
+#define LOAD_LIBRARY_SEARCH_SYSTEM32 0x800U
+
+/* Get a handle of this library, for the names clusapi, resutils, kernel32 and advapi32: in any
+ * case, with or without a path and ".dll". Others give ERROR_MOD_NOT_FOUND. Flags mean nothing. */
+HMODULE WINAPI LoadLibraryW(LPCWSTR lpLibFileName);
+HMODULE WINAPI LoadLibraryA(LPCSTR lpLibFileName);
+HMODULE WINAPI LoadLibraryExW(LPCWSTR lpLibFileName, HANDLE hFile, DWORD dwFlags);
+HMODULE WINAPI LoadLibraryExA(LPCSTR lpLibFileName, HANDLE hFile, DWORD dwFlags);
+#define LoadLibrary LoadLibraryW
+#define LoadLibraryEx LoadLibraryExW
+BOOL WINAPI FreeLibrary(HMODULE hLibModule);
+/* ERROR_PROC_NOT_FOUND for a function that this library lacks, and for an ordinal. */
+FARPROC WINAPI GetProcAddress(HMODULE hModule, LPCSTR lpProcName);
 
 /* ------------------------------------------------------------------ process */
 

@@ -163,6 +163,30 @@ BOOL WINAPI GetComputerNameExA(COMPUTER_NAME_FORMAT NameType, LPSTR lpBuffer, LP
     return computer_name_get(NARROW, NameType, lpBuffer, nSize, ERROR_MORE_DATA);
 }
 
+static DWORD temp_path_get(enum width w, void *to, DWORD size)
+{
+    const char *folder = getenv("TMPDIR");
+    struct bytes path = BYTES_INIT;
+
+    units_append_narrow(NARROW, &path, folder != NULL && folder[0] != '\0' ? folder : "/tmp");
+    if (path.data[path.len - 1] != '/')
+        units_append(NARROW, &path, '/');
+    units_append(NARROW, &path, '\0');
+    DWORD len = text_copy_out(w, (const char *)path.data, to, size);
+    bytes_release(&path);
+    return to != NULL && len < size ? len : len + 1;
+}
+
+DWORD WINAPI GetTempPathW(DWORD nBufferLength, LPWSTR lpBuffer)
+{
+    return temp_path_get(WIDE, lpBuffer, nBufferLength);
+}
+
+DWORD WINAPI GetTempPathA(DWORD nBufferLength, LPSTR lpBuffer)
+{
+    return temp_path_get(NARROW, lpBuffer, nBufferLength);
+}
+
 DWORD WINAPI GetCurrentProcessId(void)
 {
     return (DWORD)getpid();

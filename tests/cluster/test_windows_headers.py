@@ -76,6 +76,23 @@ def test_printf_writes_to_a_stream_that_other_code_has_made_wide(tmp_path):
     assert output_of(C[0], source, tmp_path) == "n1"
 
 
+@pytest.mark.parametrize("compiler", [C[0], C[3], *CXX])
+def test_sized_scans_streams_and_loading_the_dll_work(compiler, tmp_path):
+    assert output_of(compiler, PROGRAMS / "habits.c", tmp_path, "-Wextra") == ""
+
+
+def test_a_programs_own_stdafx_wins_in_a_later_folder(tmp_path):
+    (tmp_path / "stdafx.h").write_text("typedef int mine;\n")
+    compile_source(C[0], '#include "stdafx.h"\nmine used;\n', "-fsyntax-only", "-Wpedantic",
+                   f"-I{tmp_path}", link=False)
+
+
+@pytest.mark.parametrize("version", ["0x600", "0x700", "0x701", "0x702", "0x703"])
+def test_pointer_types_follow_the_version(version):
+    compile_source(C[0], "#include <ClusAPI.h>\nPCLUSAPI_GET_CLUSTER_NOTIFY f = GetClusterNotify;",
+                   "-fsyntax-only", f"-DCLUSAPI_VERSION={version}", link=False)
+
+
 def test_a_program_can_keep_its_own_helpers(tmp_path):
     source = """#include <windows.h>
         static const char *SetEvent(void) { return "mine"; }
@@ -87,6 +104,7 @@ def test_a_program_can_keep_its_own_helpers(tmp_path):
     ("windows.h Windows.h WINDOWS.H winbase.h WinBase.h Winbase.h", "CreateEvent"),
     ("windef.h WinDef.h winnt.h WinNT.h wtypes.h WTypes.h basetsd.h BaseTsd.h", "DWORD_PTR"),
     ("winreg.h WinReg.h", "REG_SZ"), ("winnls.h", "CP_UTF8"),
+    ("winsock.h winsock2.h WinSock2.h Winsock2.h", "SOCKET"),
     ("process.h Process.h", "_beginthreadex"), ("specstrings.h SpecStrings.h sal.h", "_In_ int"),
     ("winerror.h WinError.h Winerror.h", "ERROR_BADKEY"),
     ("sdkddkver.h SDKDDKVer.h", "_WIN32_WINNT"), ("tchar.h TChar.h Tchar.h TCHAR.H", "_tcslen"),
@@ -116,7 +134,7 @@ def test_headers_of_linux_may_come_before_or_after(compiler, order):
 def test_each_declared_function_is_exported():
     library = ctypes.CDLL(str(BIN / "libclusapi.so"))
     names = []
-    for header in [*INCLUDE.glob("windows_*.h"), INCLUDE / "strsafe.h"]:
+    for header in [*INCLUDE.glob("windows_*.h"), INCLUDE / "strsafe.h", INCLUDE / "io.h"]:
         for part in re.findall(r"^HOLDFAST_EXPORTS_BEGIN$(.*?)^HOLDFAST_EXPORTS_END$",
                                header.read_text(), re.S | re.M):
             names += re.findall(r"^(?!typedef)\w[\w *]*?(\w+)\(", part, re.M)

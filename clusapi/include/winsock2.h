@@ -1,0 +1,36 @@
+/* The sockets of Linux under the header's name of Windows. Cluster programs include it for
+ * gethostname() and inet_addr(), or only out of habit. Errors are in errno. */
+#ifndef HOLDFAST_WINSOCK2_H
+#define HOLDFAST_WINSOCK2_H
+
+#include <arpa/inet.h>
+#include <netdb.h>
+#include <netinet/in.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+#include "windows.h"
+
+typedef int SOCKET;
+#define INVALID_SOCKET (-1)
+#define SOCKET_ERROR (-1)
+#define closesocket close
+
+typedef struct WSAData {
+    WORD wVersion, wHighVersion;
+} WSADATA, *LPWSADATA;
+
+/* Sockets need no preparation here. */
+static inline int WSAStartup(WORD wVersionRequested, LPWSADATA lpWSAData)
+{
+    lpWSAData->wVersion = wVersionRequested;
+    lpWSAData->wHighVersion = MAKEWORD(2, 2);
+    return 0;
+}
+
+static inline int WSACleanup(void)
+{
+    return 0;
+}
+
+#endif
