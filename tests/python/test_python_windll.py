@@ -133,3 +133,20 @@ def test_oledll_raises_for_a_negative_result(run):
             ctypes.oledll.clusapi.GetClusterNodeState(1)
         except OSError as error:
             print(error.winerror)""") == ["-1"]
+
+
+def test_winreg_reads_the_registry_of_the_cluster(run):
+    assert run(r"""
+        import mimetypes
+        from winreg import *
+        with OpenKey(HKEY_LOCAL_MACHINE, r"cluster\Resources") as resources:
+            print(QueryInfoKey(resources)[0])
+            with OpenKey(resources, EnumKey(resources, 0)) as key:
+                print(QueryValueEx(key, "Name"))
+                values = [EnumValue(key, i) for i in range(QueryInfoKey(key)[1])]
+                print(("Name", "r", REG_SZ) in values, REG_DWORD in [v[2] for v in values])
+        try:
+            OpenKey(HKEY_LOCAL_MACHINE, "SOFTWARE")
+        except OSError as error:
+            print(error.winerror, mimetypes.guess_type("a.html")[0])
+        """) == ["1", "('r', 1)", "True True", "2 text/html"]

@@ -1,15 +1,17 @@
 """Lets ctypes wrappers that were written for clusapi.dll use libclusapi.so: docs/python.md.
 
 Importing this module adds to ctypes what it has only on Windows, and gives ctypes.wintypes the
-widths of Windows. Import it before the wrapper.
+widths of Windows. It also provides the module winreg. Import it before the wrapper.
 """
 
 import builtins
 import ctypes
 import ctypes.wintypes
 import importlib
+import mimetypes  # noqa: F401  It would take a winreg for a sign of Windows, so it comes first.
+import sys
 
-from . import last_error, loader
+from . import last_error, loader, winreg
 
 
 def narrow_long() -> None:
@@ -29,6 +31,7 @@ def _narrow_wintypes() -> None:
 
 
 _narrow_wintypes()
+sys.modules.setdefault("winreg", winreg)
 vars(builtins).update(WindowsError=OSError)
 vars(ctypes).update(
     WinDLL=loader.WinDLL, windll=ctypes.LibraryLoader(loader.WinDLL),

@@ -8,7 +8,7 @@ from typing import Any, ClassVar
 
 from . import last_error
 
-LIBRARIES = ("clusapi", "resutils", "kernel32")
+LIBRARIES = ("clusapi", "resutils", "kernel32", "advapi32")
 ERROR_PROC_NOT_FOUND = 127
 
 _Function: Any = vars(ctypes)["_CFuncPtr"]
