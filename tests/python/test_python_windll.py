@@ -150,3 +150,12 @@ def test_winreg_reads_the_registry_of_the_cluster(run):
         except OSError as error:
             print(error.winerror, mimetypes.guess_type("a.html")[0])
         """) == ["1", "('r', 1)", "True True", "2 text/html"]
+
+
+def test_cluster_enum_reads_the_enumeration_of_a_group(run):
+    assert run("""
+        from ctypes import *
+        api, name = windll.clusapi, create_unicode_buffer(8)
+        items = api.ClusterGroupOpenEnum(api.OpenClusterGroup(api.OpenCluster(None), "wéb"), 1)
+        print(api.ClusterEnum(items, 0, byref(c_uint32()), name, byref(c_uint32(8))), name.value)
+        """) == ["0 r"]
