@@ -3,6 +3,7 @@
 #ifndef HOLDFAST_CLUSAPI_POINTERS_H
 #define HOLDFAST_CLUSAPI_POINTERS_H
 
+/* NOLINTNEXTLINE(bugprone-macro-parentheses): the macro is a declaration. */
 #define HOLDFAST_POINTER(function, name) typedef __typeof__(function) *name
 
 /* GetClusterNotify has an overload in C++, so its name does not tell its type. */

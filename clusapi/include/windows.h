@@ -57,6 +57,8 @@
 /* Microsoft's compiler has pragmas of its own, and lets C++ pass a literal as an LPWSTR. g++ before
  * 13 ignores the first of these lines, so clusapi.pc has the same as a flag. */
 #pragma GCC diagnostic ignored "-Wunknown-pragmas"
+/* Property tables are written without braces for the unions in RESUTIL_PROPERTY_ITEM. */
+#pragma GCC diagnostic ignored "-Wmissing-braces"
 #ifdef __cplusplus
 #pragma GCC diagnostic ignored "-Wwrite-strings"
 #endif

@@ -168,8 +168,10 @@ static DWORD temp_path_get(enum width w, void *to, DWORD size)
     const char *folder = getenv("TMPDIR");
     struct bytes path = BYTES_INIT;
 
-    units_append_narrow(NARROW, &path, folder != NULL && folder[0] != '\0' ? folder : "/tmp");
-    if (path.data[path.len - 1] != '/')
+    if (folder == NULL || folder[0] == '\0')
+        folder = "/tmp";
+    units_append_narrow(NARROW, &path, folder);
+    if (folder[strlen(folder) - 1] != '/')
         units_append(NARROW, &path, '/');
     units_append(NARROW, &path, '\0');
     DWORD len = text_copy_out(w, (const char *)path.data, to, size);

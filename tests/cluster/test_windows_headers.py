@@ -93,6 +93,13 @@ def test_pointer_types_follow_the_version(version):
                    "-fsyntax-only", f"-DCLUSAPI_VERSION={version}", link=False)
 
 
+@pytest.mark.parametrize("compiler", [C[0], CXX[1]])
+def test_a_property_table_needs_no_inner_braces(compiler):
+    compile_source(compiler, """#include <resapi.h>
+        RESUTIL_PROPERTY_ITEM table[] = {{L"Port", NULL, CLUSPROP_FORMAT_DWORD, 80, 0, 9, 0, 0}};
+        """, "-fsyntax-only", link=False)
+
+
 def test_a_program_can_keep_its_own_helpers(tmp_path):
     source = """#include <windows.h>
         static const char *SetEvent(void) { return "mine"; }
