@@ -176,6 +176,22 @@ static DWORD group_wait_online(HGROUP group)
     }
 }
 
+/* Wait a moment for a pending change to end in the state `goal`: many programs take any result but
+ * 0 for a failure, or go on as if the change had ended. */
+static DWORD group_wait_moment(HGROUP group, DWORD code, CLUSTER_GROUP_STATE goal)
+{
+    const ULONGLONG moment_ms = 1000, until_ms = GetTickCount64() + moment_ms;
+    const DWORD poll_ms = 10;
+
+    while (code == ERROR_IO_PENDING && GetTickCount64() < until_ms) {
+        Sleep(poll_ms);
+        CLUSTER_GROUP_STATE state = group_progress(group);
+        if (state != ClusterGroupPending)
+            return state == goal ? ERROR_SUCCESS : code;
+    }
+    return code;
+}
+
 DWORD WINAPI OnlineClusterGroupEx(HGROUP hGroup, HNODE hDestinationNode, DWORD dwOnlineFlags,
                                   PBYTE lpInBuffer, DWORD cbInBufferSize)
 {
@@ -191,7 +207,8 @@ DWORD WINAPI OnlineClusterGroupEx(HGROUP hGroup, HNODE hDestinationNode, DWORD d
 
 DWORD WINAPI OnlineClusterGroup(HGROUP hGroup, HNODE hDestinationNode)
 {
-    return OnlineClusterGroupEx(hGroup, hDestinationNode, 0, NULL, 0);
+    DWORD code = OnlineClusterGroupEx(hGroup, hDestinationNode, 0, NULL, 0);
+    return group_wait_moment(hGroup, code, ClusterGroupOnline);
 }
 
 DWORD WINAPI OfflineClusterGroupEx(HGROUP hGroup, DWORD dwOfflineFlags, PBYTE lpInBuffer,
@@ -205,7 +222,8 @@ DWORD WINAPI OfflineClusterGroupEx(HGROUP hGroup, DWORD dwOfflineFlags, PBYTE lp
 
 DWORD WINAPI OfflineClusterGroup(HGROUP hGroup)
 {
-    return OfflineClusterGroupEx(hGroup, 0, NULL, 0);
+    DWORD code = OfflineClusterGroupEx(hGroup, 0, NULL, 0);
+    return group_wait_moment(hGroup, code, ClusterGroupOffline);
 }
 
 DWORD WINAPI MoveClusterGroupEx(HGROUP hGroup, HNODE hDestinationNode, DWORD dwMoveFlags,

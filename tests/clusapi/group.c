@@ -123,7 +123,7 @@ Test(group, changes_return_the_clusters_word)
     struct world w;
     world_open(&w, &behaviour);
     SetLastError(4711);
-    cr_expect_eq(OfflineClusterGroup(w.group), ERROR_IO_PENDING);
+    cr_expect_eq(OfflineClusterGroupEx(w.group, 0, NULL, 0), ERROR_IO_PENDING);
     cr_expect_str_eq(last_call(&w).method, "group.offline");
     cr_expect_str_eq(last_call(&w).name, "DemoGroup");
     fake_lock(w.node)->word = 0;
