@@ -100,6 +100,11 @@ def test_a_property_table_needs_no_inner_braces(compiler):
         """, "-fsyntax-only", link=False)
 
 
+def test_a_syntax_may_be_named_with_its_enumeration():
+    source = "#include <ClusAPI.h>\nDWORD end = CLUSTER_PROPERTY_SYNTAX::CLUSPROP_SYNTAX_ENDMARK;"
+    compile_source(CXX[0], source, "-fsyntax-only", link=False)
+
+
 def test_a_program_can_keep_its_own_helpers(tmp_path):
     source = """#include <windows.h>
         static const char *SetEvent(void) { return "mine"; }
