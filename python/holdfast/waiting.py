@@ -28,9 +28,13 @@ def _is_under_way(session: Session, answer: Answer) -> Steps[bool]:
     return True
 
 
+def _is_on_its_way(group: Object) -> bool:
+    return bool(group["state"] == "Pending" or group["recovers"])
+
+
 def _is_at_rest(group: Object, wanted: str | None) -> bool:
     """A resource may be pending even if its group is Failed."""
-    return not (group["state"] == "Pending" or group["recovers"]
+    return not (_is_on_its_way(group)
                 or (wanted == "Offline" and group["may_still_run"])
                 or any(r["state"].endswith("Pending") and not r["waits_turn"]
                        for r in group["resources"]))
@@ -62,7 +66,12 @@ def _look_at_drain(session: Session, answer: Answer) -> Steps[Object | None]:
     node: Object = yield from session.call("node.get", {"name": answer.name})
     if "drain-failed" in node["status"]:
         raise _failure(Code.ERROR_RESOURCE_FAILED, f"the drain of {node['name']} has failed", node)
-    return None if "drain-in-progress" in node["status"] else node
+    if "drain-completed" not in node["status"]:
+        return None if "drain-in-progress" in node["status"] else node
+    # The drain is completed once the groups have left. They may still be starting elsewhere.
+    why = yield from session.call("why.get", {"name": answer.name, "kind": "node"})
+    moved = (group for group in why["groups"] if group["owner"] != node["name"])
+    return None if any(map(_is_on_its_way, moved)) else node
 
 
 def _look_at_operation(session: Session, answer: Answer) -> Steps[Object | None]:

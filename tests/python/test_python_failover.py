@@ -30,7 +30,9 @@ def test_calls_and_events_go_on_at_another_node():
             cluster.resource.create("r", "before", "dummy", properties={"OfflineDelay": 200})
             cluster.wait(cluster.group.online("before", node="n2"))
             assert cluster.wait(cluster.group.move("before", node="n1"))["owner"] == "n1"
+            cluster.resource.set("r", properties={"OnlineDelay": 500})
             assert cluster.wait(cluster.node.pause("n1", drain=True))["drain"] == "completed"
+            assert cluster.group.get("before")["state"] == "Online"
             assert names_until(events, "before") == ["before"]
             nodes.script("kill", "n1")
             cluster.group.create("after")
