@@ -118,9 +118,10 @@ class Events:
 class Cluster(ClusterCalls[Any, Answer]):
     """A cluster. `with` connects at once; otherwise the first call does.
 
-    `where` is `HOST[:PORT]`, several with commas, the path of a socket, or `login:NAME`. None is
-    $HOLDFAST_SOCKET, else this machine's node, else the user's only login. A call is repeated for
-    `timeout` seconds, at any node; None is $HOLDFAST_TIMEOUT_MS, else 30 s."""
+    `where` is `HOST[:PORT]`, several with commas, the path of a socket, `login:NAME`, or the name
+    of the cluster or of a node. None is $HOLDFAST_SOCKET, else this machine's node, else the user's
+    only login. A call is repeated for `timeout` seconds, at any node; None is $HOLDFAST_TIMEOUT_MS,
+    else 30 s."""
 
     def __init__(self, where: str | os.PathLike[str] | None = None, *,
                  timeout: float | None = None) -> None:

@@ -35,7 +35,7 @@ class Connection:
 
     def __init__(self, route: Route) -> None:
         self.link: Link | None = None
-        self._route = route
+        self.route = route
         self._address: Address = route.home or route.given[0]
         self._client = secrets.randbits(64) or 1
         self._seq = 0
@@ -47,11 +47,11 @@ class Connection:
 
     def _open(self, seconds: float) -> Steps[Link]:
         self.close()
-        link, login = yield from open_link(self._address, self._route.login,
+        link, login = yield from open_link(self._address, self.route.login,
                                            now() + min(seconds, CONNECT_S))
         try:
             status = yield from link.call("cluster.status", {"stale": True}, now() + seconds)
-            if not isinstance(status, dict) or not self._route.learn(self._address, login, status):
+            if not isinstance(status, dict) or not self.route.learn(self._address, login, status):
                 raise Error(Code.RPC_S_SERVER_UNAVAILABLE, f"{self._address} is another cluster's")
         except Error as error:
             link.close()
@@ -74,7 +74,7 @@ class Connection:
     def open_first(self, timeout: float) -> Steps[None]:
         """Connects to the first of the given nodes that answers. An address at which nobody has
         ever answered is probably wrong, so this does not go on for all of `timeout`."""
-        given = self._route.given
+        given = self.route.given
         each_s = timeout / len(given)
         hasty = [(address, OPEN_FIRST_S, 0.0) for address in given] if len(given) > 1 else []
         failures = {}
@@ -97,14 +97,14 @@ class Connection:
             return (yield from self._open(seconds))
         except Error as error:
             if error.code in TRANSIENT or (isinstance(error, _Refused)
-                                           and self._route.has_answered(self._address)):
+                                           and self.route.has_answered(self._address)):
                 raise Error(*error.args) from None
             raise Error(Code.RPC_S_SERVER_UNAVAILABLE, error.message) from error
 
     def turn(self) -> bool:
         """Goes on to another address. Returns whether all have failed since the last time."""
         self.close()
-        self._address, wrapped = self._route.after(self._address)
+        self._address, wrapped = self.route.after(self._address)
         return wrapped
 
     @staticmethod

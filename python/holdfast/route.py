@@ -85,9 +85,9 @@ def _route_of_login(name: str | None) -> Route:
     return Route(login.addresses(), login.folder)
 
 
-def find_route(where: str | None) -> Route:
-    """Reads `where` as OpenCluster reads its name. Blocks: it may read logins."""
-    where = where or os.environ.get("HOLDFAST_SOCKET")
+def find_route(where: str) -> Route:
+    """Reads `where` as addresses or a login; "" is the default. Blocks: it may read logins."""
+    where = where or os.environ.get("HOLDFAST_SOCKET", "")
     if not where:
         # A node whose daemon is down is still a node.
         is_node = os.path.exists(SOCKET_DEFAULT) or os.path.exists(CONFIG_DEFAULT)

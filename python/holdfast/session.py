@@ -10,9 +10,10 @@ from .codes import Code
 from .connection import Connection
 from .errors import Error
 from .family import Answer, Kind, Params
+from .locate import locate
 from .proplist import property_list
-from .route import Route, find_route
-from .steps import Steps, work
+from .route import Route
+from .steps import Steps
 
 CALLS_AT_ONCE = 8  # Each takes a connection. The drivers let further calls wait.
 TIMEOUT_MS_DEFAULT, TIMEOUT_MS_MAX = 30000, 3600000
@@ -30,7 +31,10 @@ class Session:
         self.is_closed = False
         if isinstance(where, os.PathLike):
             where = os.path.abspath(where)
-        self._where = where
+        if not isinstance(where, str | None):
+            raise TypeError(f"`where` is a str or a path, not {where!r}: "
+                            'give several nodes as "n1,n2"')
+        self._where = where or ""
         self._route: Route | None = None  # None until a node has answered.
         self._idle: list[Connection] = []
         self._pid = os.getpid()
@@ -50,10 +54,8 @@ class Session:
         """Finds the cluster, unless that has been done."""
         self.check_open()
         if self._route is None:
-            route = yield from work(lambda: find_route(self._where))
-            first = Connection(route)
-            yield from first.open_first(self.timeout)
-            self._route = route
+            first = yield from locate(self._where, self.timeout)
+            self._route = first.route
             self._give(first)
         return self._route
 

@@ -5,6 +5,7 @@ import concurrent.futures
 import os
 import pathlib
 import re
+import socket
 import subprocess
 import sys
 
@@ -14,7 +15,7 @@ from played_peers import Played, losing_first_answer
 
 import holdfast
 import holdfast.aio
-from holdfast import Code, Gap
+from holdfast import Code, Gap, sockets
 
 
 @pytest.fixture(scope="module")
@@ -127,6 +128,50 @@ def test_a_socket_with_a_long_path_is_reached(node, tmp_path):
         assert cluster.status()["node"] == "n1"
 
 
+@pytest.fixture
+def no_hosts(node, tmp_path, monkeypatch):
+    """No host name resolves, the user has no login, and the default cluster is `node`."""
+    resolve = sockets.resolve
+
+    def resolve_loopback(address):
+        if address.host != "127.0.0.1":
+            raise socket.gaierror(socket.EAI_NONAME, "no such host")
+        return resolve(address)
+
+    monkeypatch.setattr(sockets, "resolve", resolve_loopback)
+    monkeypatch.setenv("HOLDFAST_LOGINS", str(tmp_path))
+    monkeypatch.setenv("HOLDFAST_SOCKET", str(node.socket("n1")))
+
+
+def test_the_name_of_the_cluster_or_of_a_node_finds_it(cluster, no_hosts):
+    for name in (cluster.status()["name"], "N1", "n1.example", r"\\n1", ".", socket.gethostname()):
+        with holdfast.Cluster(name) as found:
+            assert found.status()["node"] == "n1"
+    for name in ("n", "n11", "n1:7400", "n1,n1"):
+        with pytest.raises(holdfast.Unavailable, match="no such host"):
+            holdfast.Cluster(name).status()
+
+
+def test_a_name_finds_its_login_only_if_the_cluster_has_it(node, cluster, no_hosts, tmp_path,
+                                                           monkeypatch):
+    async def answering(where):
+        async with holdfast.aio.Cluster(where) as found:
+            return (await found.status())["node"]
+
+    name = cluster.status()["name"]
+    monkeypatch.setenv("HOLDFAST_SOCKET", str(tmp_path / "none.sock"))
+    for login in (name, "other"):
+        (tmp_path / login).symlink_to(node.dir / "login")
+    assert asyncio.run(answering(name)) == "n1"
+    with pytest.raises(holdfast.Unavailable, match="no such host"):
+        asyncio.run(answering("other"))
+
+
+def test_a_list_of_nodes_is_refused_with_advice():
+    with pytest.raises(TypeError, match="n1,n2"):
+        holdfast.Cluster(["a", "b"])
+
+
 def test_a_gap_stands_for_the_events_that_are_no_longer_kept(cluster):
     cluster.group.create("busy")
     with cluster.follow() as events:
@@ -172,15 +217,15 @@ def test_asyncio_calls_waits_and_follows(node):
 
 
 def test_closing_leaves_no_descriptor_and_ends_calls(node):
-    def sockets():
+    def open_sockets():
         return {os.readlink(fd) for fd in pathlib.Path("/proc/self/fd").iterdir()
                 if fd.is_socket()}
 
-    before = sockets()
+    before = open_sockets()
     with holdfast.Cluster(f"login:{node.dir}/login") as cluster, cluster.follow():
         cluster.status()
-        assert len(sockets() - before) == 2
-    assert sockets() <= before
+        assert len(open_sockets() - before) == 2
+    assert open_sockets() <= before
     with pytest.raises(holdfast.Error, match="closed"):
         cluster.status()
 
