@@ -13,6 +13,7 @@ from .errors import Error, OperationFailed, OutcomeUnknown, Unavailable
 from .family import Answer
 from .follower import Event, Gap
 from .proplist import property_list
+from .registry import registry_value
 
 __all__ = ["Answer", "Cluster", "Code", "Error", "Event", "Events", "Gap", "OperationFailed",
-           "OutcomeUnknown", "Unavailable", "property_list"]
+           "OutcomeUnknown", "Unavailable", "property_list", "registry_value"]

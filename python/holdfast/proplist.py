@@ -9,10 +9,26 @@ NAME, BINARY, DWORD, SZ, MULTI_SZ = 0x00040003, 0x00010001, 0x00010002, 0x000100
 END_MARK = bytes(4)
 
 
-def _text(text: str) -> bytes:
+def encode_text(text: str) -> bytes:
     if "\0" in text:
-        raise ValueError(f"a text of a property list cannot have a NUL: {text!r}")
+        raise ValueError(f"a text cannot have a NUL: {text!r}")
     return (text + "\0").encode("utf-16-le")
+
+
+def encode_texts(name: str, texts: object) -> bytes:
+    if not isinstance(texts, (list, tuple)) or not all(isinstance(t, str) for t in texts):
+        raise TypeError(f"{name}: a value is an int, a str, bytes or a list of str")
+    if "" in texts:
+        raise ValueError(f"{name}: an empty text would end the list of texts")
+    return b"".join(map(encode_text, texts or [""])) + encode_text("")
+
+
+def encode_number(name: str, number: int, size: int) -> bytes:
+    """A negative number is stored as its two's complement, as the node does for properties."""
+    try:
+        return number.to_bytes(size, "little", signed=number < 0)
+    except OverflowError:
+        raise ValueError(f"{name}: {number} does not fit into {size * 8} bits") from None
 
 
 def _item(syntax: int, data: bytes) -> bytes:
@@ -21,18 +37,12 @@ def _item(syntax: int, data: bytes) -> bytes:
 
 def _value(name: str, value: object) -> bytes:
     if isinstance(value, int):
-        if not 0 <= value <= 0xFFFFFFFF:
-            raise ValueError(f"{name}: {value} is no DWORD")
-        return _item(DWORD, struct.pack("<I", value))
+        return _item(DWORD, encode_number(name, value, 4))
     if isinstance(value, str):
-        return _item(SZ, _text(value))
+        return _item(SZ, encode_text(value))
     if isinstance(value, bytes):
         return _item(BINARY, value)
-    if not isinstance(value, (list, tuple)) or not all(isinstance(v, str) for v in value):
-        raise TypeError(f"{name}: a value is an int, a str, bytes or a list of str")
-    if "" in value:
-        raise ValueError(f"{name}: an empty text would end the list of texts")
-    return _item(MULTI_SZ, b"".join(map(_text, value or [""])) + _text(""))
+    return _item(MULTI_SZ, encode_texts(name, value))
 
 
 def property_list(properties: Mapping[str, Value]) -> bytes:
@@ -40,5 +50,5 @@ def property_list(properties: Mapping[str, Value]) -> bytes:
     if "" in properties:
         raise ValueError("a property needs a name")
     return struct.pack("<I", len(properties)) + b"".join(
-        _item(NAME, _text(name)) + _value(name, value) + END_MARK
+        _item(NAME, encode_text(name)) + _value(name, value) + END_MARK
         for name, value in properties.items())

@@ -12,6 +12,7 @@ from .errors import Error
 from .family import Answer, Kind, Params
 from .locate import locate
 from .proplist import property_list
+from .registry import encode_step
 from .route import Route
 from .steps import Steps
 
@@ -23,6 +24,18 @@ def _timeout_wanted() -> float:
     text = os.environ.get("HOLDFAST_TIMEOUT_MS", "")
     is_valid = text.isdecimal() and int(text) <= TIMEOUT_MS_MAX
     return (int(text) if is_valid else TIMEOUT_MS_DEFAULT) / 1000
+
+
+def _for_the_wire(method: str, given: Params) -> Params:
+    params = {key: value for key, value in given.items() if value is not None}
+    if isinstance(params.get("instructions"), Mapping):
+        params["instructions"] = property_list(params["instructions"])
+    if isinstance(params.get("properties"), Mapping):
+        params["properties"] = {name: int(value) if isinstance(value, bool) else value
+                                for name, value in params["properties"].items()}
+    if method == "registry.write" and isinstance(params.get("steps"), (list, tuple)):
+        params["steps"] = [encode_step(i, step) for i, step in enumerate(params["steps"])]
+    return params
 
 
 class Session:
@@ -77,9 +90,7 @@ class Session:
     def call(self, method: str, params: Params) -> Steps[Any]:
         if method == "events.follow":
             raise ValueError("events need a connection of their own: use follow()")
-        params = {key: value for key, value in params.items() if value is not None}
-        if isinstance(params.get("instructions"), Mapping):
-            params["instructions"] = property_list(params["instructions"])
+        params = _for_the_wire(method, params)
         # A call of a later version may do anything, so it is not sent twice.
         kind = KINDS.get(method, Kind.ACTS)
         connection = self._take((yield from self.open()))

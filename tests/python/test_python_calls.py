@@ -53,6 +53,12 @@ def test_wait_returns_the_group_as_it_ended_and_instructions_arrive(cluster):
     assert ended["state"] == "Offline" and "Dummy=grüß" in ended["resources"][0]["text"]
 
 
+def test_properties_take_bools_and_negative_numbers(cluster):
+    cluster.group.create("flags", properties={"AutoFailbackType": True, "FailoverThreshold": -1})
+    stored = cluster.group.get("flags")["properties"]
+    assert (stored["AutoFailbackType"], stored["FailoverThreshold"]) == (1, 0xFFFFFFFF)
+
+
 def test_wait_raises_what_went_wrong(cluster):
     make_group(cluster, "bad", FailOnline=1117, RestartAction=0)
     with pytest.raises(holdfast.OperationFailed, match="bad-r") as failed:
@@ -115,9 +121,10 @@ def run_python(node, script):
 
 def test_the_examples_of_the_manual_run(node):
     page = (harness.TOP / "docs/python.md").read_text()
-    blocking, asynchronous = re.findall(r"```python\n(import (?:holdfast|asyncio)\n.*?)```", page,
-                                        re.S)
+    blocking, registry, asynchronous = re.findall(
+        r"```python\n(import (?:holdfast|asyncio)\n.*?)```", page, re.S)
     assert run_python(node, blocking) == "Online n1\n"
+    assert run_python(node, registry) == "Keep 14\nTarget /srv/backup\n"
     assert "n1 Up\n" in run_python(node, asynchronous)
 
 

@@ -30,14 +30,16 @@ def test_a_property_list_is_that_of_the_manual():
 @pytest.mark.parametrize("value,encoded", [
     ("\U0001F600", "03000100 06000000 3dd800de 00000000"), (b"\x07", "01000100 01000000 07000000"),
     (["a", "b"], "05000100 0a000000 61000000 62000000 00000000"),
-    ([], "05000100 04000000 00000000")])
+    ([], "05000100 04000000 00000000"), (-1, "02000100 04000000 ffffffff"),
+    (True, "02000100 04000000 01000000")])
 def test_values_of_a_property_list(value, encoded):
     assert property_list({"A": value}) == bytes.fromhex(
         f"01000000 03000400 04000000 41000000 {encoded} 00000000")
 
 
 @pytest.mark.parametrize("properties", [
-    {"": 1}, {"a\0": 1}, {"a": -1}, {"a": 1 << 32}, {"a": "\ud800"}, {"a": [""]}, {"a": 1.0}])
+    {"": 1}, {"a\0": 1}, {"a": -(1 << 31) - 1}, {"a": 1 << 32}, {"a": "\ud800"},
+    {"a": [""]}, {"a": 1.0}])
 def test_what_no_property_list_can_hold_is_refused(properties):
     with pytest.raises((ValueError, TypeError)):
         property_list(properties)
