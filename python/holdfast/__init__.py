@@ -10,10 +10,10 @@ makes all decisions and touches no socket.
 from .blocking import Cluster, Events
 from .codes import Code
 from .errors import Error, OperationFailed, OutcomeUnknown, Unavailable
-from .family import Answer
+from .family import Answer, RegistryChange
 from .follower import Event, Gap
 from .proplist import property_list
 from .registry import registry_value
 
 __all__ = ["Answer", "Cluster", "Code", "Error", "Event", "Events", "Gap", "OperationFailed",
-           "OutcomeUnknown", "Unavailable", "property_list", "registry_value"]
+           "OutcomeUnknown", "RegistryChange", "Unavailable", "property_list", "registry_value"]

@@ -152,8 +152,8 @@ class Cluster(ClusterCalls[Coroutine[Any, Any, Any], Coroutine[Any, Any, Answer]
         return await _run(waiting.wait(self._session, answer, timeout))
 
     def follow(self, after: int | None = None, epoch: int | None = None, *,
-               candidates: bool = False) -> Events:
-        return Events(Follower(self._session, after, epoch, candidates))
+               candidates: bool = False, registry: bool = False) -> Events:
+        return Events(Follower(self._session, after, epoch, candidates, registry))
 
     def close(self) -> None:
         self._session.close()

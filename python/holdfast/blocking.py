@@ -148,9 +148,10 @@ class Cluster(ClusterCalls[Any, Answer]):
         return _run(waiting.wait(self._session, answer, timeout))
 
     def follow(self, after: int | None = None, epoch: int | None = None, *,
-               candidates: bool = False) -> Events:
-        """Follows the events from now on, or those after the number `after`."""
-        follower = Follower(self._session, after, epoch, candidates)
+               candidates: bool = False, registry: bool = False) -> Events:
+        """Follows the events from now on, or those after the number `after`. With `registry`, a
+        RegistryChange comes between them for each change of the registry."""
+        follower = Follower(self._session, after, epoch, candidates, registry)
         try:
             _run(follower.subscribe())
         except BaseException:

@@ -34,6 +34,10 @@ class Answer(dict[str, Any]):
         self.node: str | None = params.get("node")
 
 
+class RegistryChange(dict[str, Any]):
+    """What one command has changed in the registry: `number` and `changes`."""
+
+
 class Family(Generic[Read, Changed]):
     """The calls whose names begin with the same word."""
 

@@ -1,7 +1,7 @@
 """Following events from node to node. Core: see steps.py.
 
 Invariant: events come in the order of their numbers, each once. Wherever some are missing, a Gap
-stands in their place.
+stands in their place. The same holds for changes of the registry, which have numbers of their own.
 """
 
 import collections
@@ -11,7 +11,7 @@ from typing import Any
 from .codes import Code
 from .connection import Connection
 from .errors import TRANSIENT, Error, Unavailable
-from .family import Kind
+from .family import Kind, RegistryChange
 from .link import Link
 from .session import Session
 from .steps import Sleep, Steps, now, time_left
@@ -28,19 +28,22 @@ RETRY_S = 0.1
 
 @dataclasses.dataclass(frozen=True)
 class Gap:
-    """Events were missed: read anew what you need."""
+    """Events, or changes of the registry, were missed: read anew what you need."""
 
-    missed: int | None  # How many; None: the cluster was recovered, and counts anew.
+    missed: int | None  # How many; None: unknown, as after a recovery of the cluster.
+    registry: bool = False
 
 
 class Follower:
     def __init__(self, session: Session, after: int | None, epoch: int | None,
-                 candidates: bool) -> None:
+                 candidates: bool, registry: bool) -> None:
         self.number = after  # Of the last event that was handed out.
         self.epoch = epoch
         self.is_closed = False
         self._session = session
         self._candidates = candidates
+        self._registry = registry
+        self._registry_number: int | None = None  # Of the last change handed out, or told missed.
         self._connection: Connection | None = None
         self._link: Link | None = None  # The link on which events come.
         self._gaps: collections.deque[Gap] = collections.deque()
@@ -77,21 +80,42 @@ class Follower:
     def _follow(self, link: Link) -> Steps[bool]:
         """Returns False if `number` has turned out to be of another history, and is dropped."""
         params = {"after": self.number, "candidates": self._candidates}
+        if self._registry:  # A node of a version without the registry refuses even False.
+            params["registry"] = True
         newest = yield from link.call("events.follow", params, now() + PROBE_S)
         if "number" not in (newest or {}):
             raise Error(Code.ERROR_NOT_SUPPORTED, f"{link.address} does not number its events")
         known, self.epoch = self.epoch, newest["epoch"]
         if self.number is None:
-            self.number = newest["number"]
+            self.number, self._registry_number = newest["number"], newest.get("registry_number")
         # The node has just answered a read, so it has every event that anybody has seen.
         elif known not in (None, self.epoch) or self.number > newest["number"]:
-            self.number = newest["number"]
+            self.number, self._registry_number = newest["number"], None
             self._gaps.append(Gap(None))
             return False
+        if self._registry and newest["registry_number"] != self._registry_number:
+            self._gaps.append(self._skip_changes(newest["registry_number"]))
         return True
+
+    def _skip_changes(self, number: int) -> Gap:
+        """Gives up the changes of the registry up to `number`: no node keeps them."""
+        last, self._registry_number = self._registry_number, number
+        return Gap(number - last if last is not None and number > last else None, registry=True)
+
+    def _take_change(self, link: Link) -> Event | Gap:
+        number = link.events[0]["number"]
+        if link.events[0]["changes"] is None:
+            link.events.popleft()
+            return self._skip_changes(number)
+        if number - 1 != self._registry_number:
+            return self._skip_changes(number - 1)
+        self._registry_number = number
+        return link.events.popleft()
 
     def _take(self, link: Link) -> Event | Gap | None:
         while link.events:
+            if isinstance(link.events[0], RegistryChange):
+                return self._take_change(link)
             assert self.number is not None
             missed = link.events[0]["number"] - self.number - 1
             if missed > 0:

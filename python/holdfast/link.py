@@ -11,7 +11,7 @@ import msgpack
 from .address import Address
 from .codes import Code
 from .errors import Error
-from .family import Params
+from .family import Params, RegistryChange
 from .steps import Connect, Receive, Send, Steps, Stream
 
 FRAME_BYTES_MAX = 4 << 20
@@ -153,6 +153,8 @@ class Link:
                 self._response = (None if error is None else _error_of(error), result)
             case [2, "event", dict(event)]:
                 self.events.append(event)
+            case [2, "registry", dict(change)]:
+                self.events.append(RegistryChange(change))
             case [2, "closing", why]:
                 self._farewell = _error_of(why).message
             case [2, _, _]:  # A later version may tell more.

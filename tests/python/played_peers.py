@@ -17,6 +17,14 @@ class Refusal(Exception):
     """A script raises it with a code."""
 
 
+class Notifying(dict):
+    """An answer of a script, after which a notification `method` is sent for each of `told`."""
+
+    def __init__(self, result, method, told):
+        super().__init__(result)
+        self.frames = [[2, method, params] for params in told]
+
+
 def certify(folder, name, authority=None):
     """Makes NAME.key and NAME.crt; the CN is the name up to a dot. Returns the key's name."""
     by = ["-CA", f"{authority}.crt", "-CAkey", f"{authority}.key", "-addext",
@@ -72,7 +80,8 @@ class Played:
                     answer = [{"code": refusal.args[0]}, None]
                 if answer[1] is HANG_UP:
                     return
-                peer.sendall(msgpack.packb([1, number, *answer]))
+                for frame in [[1, number, *answer], *getattr(answer[1], "frames", [])]:
+                    peer.sendall(msgpack.packb(frame))
 
 
 def losing_first_answer(path, lost_method):

@@ -25,7 +25,7 @@ def names_until(events, last):
 
 def test_calls_and_events_go_on_at_another_node():
     with harness.Cluster(3) as nodes, holdfast.Cluster(nodes.socket("n1")) as cluster:
-        with cluster.follow() as events:
+        with cluster.follow() as events, cluster.follow(registry=True) as changes:
             cluster.group.create("before")
             cluster.resource.create("r", "before", "dummy", properties={"OfflineDelay": 200})
             cluster.wait(cluster.group.online("before", node="n2"))
@@ -38,6 +38,10 @@ def test_calls_and_events_go_on_at_another_node():
             cluster.group.create("after")
             assert cluster.status()["node"] != "n1"
             assert names_until(events, "after") == ["after"]
+            cluster.registry.write([{"do": "create-key", "key": "Missed"}])
+            while isinstance(item := changes.poll(5), dict):
+                pass
+            assert item == holdfast.Gap(1, registry=True)
 
         nodes.script("kill")
         with pytest.raises(holdfast.Unavailable):

@@ -1,10 +1,14 @@
 """The registry through the package, at a real node."""
 
+import asyncio
+
 import harness
 import pytest
+from played_peers import Notifying, Played
 
 import holdfast
-from holdfast import registry_value
+import holdfast.aio
+from holdfast import Gap, RegistryChange, registry_value
 
 
 @pytest.fixture(scope="module")
@@ -50,3 +54,57 @@ def test_data_that_does_not_fit_its_type_is_refused(cluster, data, wanted):
     (b"a\0", "a"), (b"a\0\0\0\0\xd8", "a"), (b"", ""), (b"a", b"a"), (b"\0\xd8", b"\0\xd8")])
 def test_a_text_of_a_c_program_is_read_up_to_its_nul(data, meant):
     assert registry_value({"type": 1, "data": data}) == meant
+
+
+def test_changes_come_in_order_between_the_events(cluster):
+    cluster.registry.write([step(0)])
+    with cluster.follow(registry=True) as events, cluster.follow() as plain:
+        cluster.registry.write([step("first")])
+        cluster.group.create("between")
+        cluster.registry.write([step(None, do="delete")])
+        seen = []
+        while None not in seen:
+            item = events.poll(30)
+            if isinstance(item, RegistryChange):
+                seen += map(registry_value, item["changes"])
+            elif item["command"] == "group-create":
+                seen.append(item["name"])
+        assert seen == ["first", "between", None]
+        assert RegistryChange not in map(type, iter(lambda: plain.poll(0), None))
+
+
+def test_asyncio_follows_the_registry(node):
+    async def main():
+        async with holdfast.aio.Cluster(node.socket("n1")) as cluster:
+            async with cluster.follow(registry=True) as events:
+                await cluster.registry.write([step(["x"])])
+                while not isinstance(item := await events.poll(30), RegistryChange):
+                    assert isinstance(item, dict)
+                return registry_value(item["changes"][-1])
+
+    assert asyncio.run(main()) == ["x"]
+
+
+def test_a_saved_position_says_nothing_of_the_registry(cluster):
+    with cluster.follow(registry=True) as events:
+        after, epoch = events.position
+    with cluster.follow(after, epoch, registry=True) as events:
+        assert events.poll(0) == Gap(None, registry=True)
+    with cluster.follow(after, epoch + 1, registry=True) as events:
+        assert [events.poll(0), events.poll(0)] == [Gap(None), Gap(None, registry=True)]
+
+
+def test_changes_that_the_node_leaves_out_are_a_gap(tmp_path, monkeypatch):
+    told = [{"number": number, "changes": changes}
+            for number, changes in [(8, None), (9, [step(b"")]), (12, [step(b"")])]]
+
+    def script(method, _):
+        if method != "events.follow":
+            return {"name": "c"}
+        return Notifying({"number": 0, "epoch": 1, "registry_number": 5}, "registry", told)
+
+    monkeypatch.setenv("HOLDFAST_LOGINS", str(tmp_path))
+    with Played(script) as played, holdfast.Cluster(played.where) as cluster:
+        with cluster.follow(registry=True) as events:
+            assert [events.poll(30) for _ in range(4)] == [
+                Gap(3, registry=True), told[1], Gap(2, registry=True), told[2]]
