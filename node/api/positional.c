@@ -4,6 +4,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "groupmgr/registry.h"
+
 /* Get the parameter at `position` of an array; NULL: the call has fewer. */
 static const struct param *param_at(const struct method *m, uint32_t position)
 {
@@ -21,12 +23,42 @@ static bool takes_bytes(const struct method *m, const struct value *key)
     return false;
 }
 
+/* Copy a step of registry.write, with a text in `data` as bytes. */
+static struct value step_with_bytes(const struct value *step, struct arena *a)
+{
+    if (step->type != VALUE_MAP || step->len == 0)
+        return *step;
+    struct value_pair *pairs = arena_alloc(a, step->len * sizeof *pairs);
+
+    for (uint32_t i = 0; i < step->len; i++) {
+        pairs[i] = step->pairs[i];
+        if (pairs[i].value.type == VALUE_STR && value_is_str(&pairs[i].key, "data"))
+            pairs[i].value.type = VALUE_BIN;
+    }
+    return (struct value){.type = VALUE_MAP, .len = step->len, .pairs = pairs};
+}
+
+static struct value steps_with_bytes(const struct value *steps, struct arena *a)
+{
+    /* build_registry_write() refuses a longer list, which is not worth a copy. */
+    if (steps->type != VALUE_ARRAY || steps->len == 0 || steps->len > REGISTRY_STEPS_MAX)
+        return *steps;
+    struct value *items = arena_alloc(a, steps->len * sizeof *items);
+
+    for (uint32_t i = 0; i < steps->len; i++)
+        items[i] = step_with_bytes(&steps->items[i], a);
+    return (struct value){.type = VALUE_ARRAY, .len = steps->len, .items = items};
+}
+
 /* Libraries that keep to the first MessagePack have one type for texts and bytes, which reads as a
  * text today. */
-static struct value_pair pair_of(const struct method *m, struct value key, struct value value)
+static struct value_pair pair_of(const struct method *m, struct value key, struct value value,
+                                 struct arena *a)
 {
     if (value.type == VALUE_STR && takes_bytes(m, &key))
         value.type = VALUE_BIN;
+    else if (strcmp(m->name, "registry.write") == 0 && value_is_str(&key, "steps"))
+        value = steps_with_bytes(&value, a);
     return (struct value_pair){key, value};
 }
 
@@ -35,7 +67,7 @@ static struct value map_of_named(const struct method *m, const struct value *map
     struct value_pair *pairs = map->len > 0 ? arena_alloc(a, map->len * sizeof *pairs) : NULL;
 
     for (uint32_t i = 0; i < map->len; i++)
-        pairs[i] = pair_of(m, map->pairs[i].key, map->pairs[i].value);
+        pairs[i] = pair_of(m, map->pairs[i].key, map->pairs[i].value, a);
     return (struct value){.type = VALUE_MAP, .len = map->len, .pairs = pairs};
 }
 
@@ -54,7 +86,7 @@ static bool map_of_positions(const struct method *m, const struct value *array, 
         if (p == NULL)
             return false;
         struct value key = {.type = VALUE_STR, .len = (uint32_t)strlen(p->name), .str = p->name};
-        pairs[count++] = pair_of(m, key, array->items[i]);
+        pairs[count++] = pair_of(m, key, array->items[i], a);
     }
     *ret = (struct value){.type = VALUE_MAP, .len = count, .pairs = pairs};
     return true;

@@ -1,8 +1,10 @@
 """The registry through the package, at a real node."""
 
 import asyncio
+import contextlib
 
 import harness
+import msgpack
 import pytest
 from played_peers import Notifying, Played
 
@@ -108,3 +110,17 @@ def test_changes_that_the_node_leaves_out_are_a_gap(tmp_path, monkeypatch):
         with cluster.follow(registry=True) as events:
             assert [events.poll(30) for _ in range(4)] == [
                 Gap(3, registry=True), told[1], Gap(2, registry=True), told[2]]
+
+
+@pytest.mark.parametrize("form,code", [
+    (lambda steps: [steps], None), (lambda steps: [{"steps": steps}], None),
+    (lambda steps: {"steps": steps}, 87), (lambda steps: [[*steps, {}, 1]], 87),
+], ids=["positions", "names", "no-array", "no-steps"])
+def test_data_may_be_a_str_inside_an_array(node, cluster, form, code):
+    cluster.registry.write([step(b"old")])
+    with contextlib.closing(node.rpc("n1")) as rpc:
+        rpc.socket.sendall(msgpack.packb([0, 1, "registry.write", form([step(b"\xff\0a", 3)])],
+                                         use_bin_type=False))
+        error = rpc.read()[2]
+    assert (error and error["code"]) == code
+    assert stored_value(cluster)["data"] == (b"old" if code else b"\xff\0a")
