@@ -91,6 +91,9 @@ def _look_at_operation(session: Session, answer: Answer) -> Steps[Object | None]
 
 
 def wait(session: Session, answer: Answer, timeout: float | None) -> Steps[Object]:
+    if not isinstance(answer, Answer):
+        raise TypeError("wait() takes the Answer that a change has returned: "
+                        "a plain dict does not tell what was asked")
     if answer.method not in WANTED and answer.method != "node.pause":
         raise ValueError(f"wait() takes the answer of node.pause, {', '.join(WANTED)}")
     look = _look_at_operation if answer.method in WANTED else _look_at_drain

@@ -4,6 +4,7 @@ import asyncio
 import concurrent.futures
 import os
 import pathlib
+import pickle
 import re
 import socket
 import subprocess
@@ -57,6 +58,14 @@ def test_properties_take_bools_and_negative_numbers(cluster):
     cluster.group.create("flags", properties={"AutoFailbackType": True, "FailoverThreshold": -1})
     stored = cluster.group.get("flags")["properties"]
     assert (stored["AutoFailbackType"], stored["FailoverThreshold"]) == (1, 0xFFFFFFFF)
+
+
+def test_wait_takes_a_pickled_answer_but_no_plain_dict(cluster):
+    make_group(cluster, "copied")
+    answer = cluster.group.online("copied")
+    with pytest.raises(TypeError, match="plain dict"):
+        cluster.wait(dict(answer))
+    assert cluster.wait(pickle.loads(pickle.dumps(answer)))["state"] == "Online"
 
 
 def test_wait_raises_what_went_wrong(cluster):
