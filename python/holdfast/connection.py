@@ -26,6 +26,10 @@ STARTING_POLL_S = 0.05
 SLOW = frozenset({"fence.test", "type.get"})
 
 
+def _timeout_ms(seconds: float) -> int:
+    return max(int(seconds * 1000), 1)
+
+
 class _Refused(Error):
     """A node of the cluster denies this caller all access."""
 
@@ -109,8 +113,9 @@ class Connection:
 
     @staticmethod
     def _attempt(link: Link, method: str, params: Params, once: Once, seconds: float) -> Steps[Any]:
-        marks = yield from once.prepare(link, now() + min(seconds, ATTEMPT_S))
-        sent = {**params, **marks, "timeout_ms": max(int(seconds * 1000), 1)}
+        time_s = min(seconds, ATTEMPT_S)
+        marks = yield from once.prepare(link, _timeout_ms(time_s), now() + time_s + ANSWER_GRACE_S)
+        sent = {**params, **marks, "timeout_ms": _timeout_ms(seconds)}
         try:
             return (yield from link.call(method, sent, now() + seconds + ANSWER_GRACE_S))
         except Error as error:

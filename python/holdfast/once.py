@@ -24,7 +24,7 @@ class Once:
         self._until_ms: int | None = None
         self._give_up = 0.0
 
-    def prepare(self, link: Link, deadline: float) -> Steps[Params]:
+    def prepare(self, link: Link, timeout_ms: int, deadline: float) -> Steps[Params]:
         """Returns the parameters that the next copy carries. Asking for the time also finds out,
         while nothing is in doubt yet, that an idle connection has broken."""
         if self._kind is Kind.READS:
@@ -32,7 +32,7 @@ class Once:
         if not self.uncertain:
             asked = now()
             try:
-                time = yield from link.call("cluster.time", {}, deadline)
+                time = yield from link.call("cluster.time", {"timeout_ms": timeout_ms}, deadline)
             except Error as error:
                 if error.code != Code.ERROR_INVALID_FUNCTION:  # An older node lacks the method.
                     raise

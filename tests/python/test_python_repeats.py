@@ -3,6 +3,7 @@
 import asyncio
 import itertools
 import threading
+import time
 
 import pytest
 from played_peers import HANG_UP, Played, Refusal
@@ -55,6 +56,19 @@ def test_a_change_in_doubt_ends_as_unknown(fates, for_ms, copies):
 
 def test_a_change_that_was_never_applied_says_so():
     with Played(node_that(5925)) as node, holdfast.Cluster(node.where, timeout=1) as cluster:
+        with pytest.raises(holdfast.Unavailable) as error:
+            cluster.group.create("a")
+    assert error.value.code == Code.ERROR_CLUSTER_NO_QUORUM
+
+
+def test_a_change_hears_of_no_quorum_while_it_asks_for_the_time():
+    def without_leader(method, params):
+        if method == "cluster.status":
+            return {"name": "c"}
+        time.sleep(params.get("timeout_ms", 5000) / 1000)
+        raise Refusal(5925)
+
+    with Played(without_leader) as node, holdfast.Cluster(node.where, timeout=0.5) as cluster:
         with pytest.raises(holdfast.Unavailable) as error:
             cluster.group.create("a")
     assert error.value.code == Code.ERROR_CLUSTER_NO_QUORUM
