@@ -1,5 +1,7 @@
 /* The API's calls for groups. */
+#include "base/text.h"
 #include "clusapi/answer.h"
+#include "clusapi/moment.h"
 #include "clusapi/registry/store.h"
 #include "clusapi/wide.h"
 
@@ -176,20 +178,53 @@ static DWORD group_wait_online(HGROUP group)
     }
 }
 
-/* Wait a moment for a pending change to end in the state `goal`: many programs take any result but
- * 0 for a failure, or go on as if the change had ended. */
+/* Wait a moment for a change that has returned `code` to end in the state `goal`. */
 static DWORD group_wait_moment(HGROUP group, DWORD code, CLUSTER_GROUP_STATE goal)
 {
-    const ULONGLONG moment_ms = 1000, until_ms = GetTickCount64() + moment_ms;
-    const DWORD poll_ms = 10;
+    DWORD last_error = GetLastError();
 
-    while (code == ERROR_IO_PENDING && GetTickCount64() < until_ms) {
-        Sleep(poll_ms);
+    for (struct moment m = moment_begin(); code == ERROR_IO_PENDING && moment_pause(&m);) {
         CLUSTER_GROUP_STATE state = group_progress(group);
+
+        if (state == goal)
+            code = ERROR_SUCCESS;
         if (state != ClusterGroupPending)
-            return state == goal ? ERROR_SUCCESS : code;
+            break;
     }
+    SetLastError(last_error);
     return code;
+}
+
+/* Where a group is. */
+struct whereabouts {
+    CLUSTER_GROUP_STATE state;
+    WCHAR owner[NAME_BYTES_MAX + 1];
+};
+
+static struct whereabouts whereabouts_get(HGROUP group)
+{
+    struct whereabouts w = {0};
+    DWORD last_error = GetLastError();
+
+    w.state = GetClusterGroupState(group, w.owner, &(DWORD){ARRAYSIZE(w.owner)});
+    SetLastError(last_error);
+    return w;
+}
+
+/* Return whether a group has left the node where it `was`, for `destination` unless that is NULL. A
+ * group that cannot start there goes on, or comes back. */
+static bool has_arrived(HGROUP group, const struct whereabouts *was, HNODE destination)
+{
+    struct whereabouts is = whereabouts_get(group);
+    struct object *node = handle_get(destination, HANDLE_NODE);
+    struct arena a = {0};
+    bool arrived = is.state == was->state && is.state != ClusterGroupPending &&
+                   (node != NULL ? wcscmp(is.owner, wide_from_utf8(node->name, &a)) == 0
+                                 : wcscmp(is.owner, was->owner) != 0);
+
+    arena_release(&a);
+    handled_release(node);
+    return arrived;
 }
 
 DWORD WINAPI OnlineClusterGroupEx(HGROUP hGroup, HNODE hDestinationNode, DWORD dwOnlineFlags,
@@ -238,7 +273,19 @@ DWORD WINAPI MoveClusterGroupEx(HGROUP hGroup, HNODE hDestinationNode, DWORD dwM
 
 DWORD WINAPI MoveClusterGroup(HGROUP hGroup, HNODE hDestinationNode)
 {
-    return MoveClusterGroupEx(hGroup, hDestinationNode, 0, NULL, 0);
+    struct object *group = NULL;
+    DWORD code = object_get_for_change(hGroup, HANDLE_GROUP, &group);
+
+    if (code != ERROR_SUCCESS)
+        return code;
+    handled_release(group);
+    struct whereabouts was = whereabouts_get(hGroup);
+    code = MoveClusterGroupEx(hGroup, hDestinationNode, 0, NULL, 0);
+    if (code == ERROR_IO_PENDING && was.state != ClusterGroupStateUnknown &&
+        group_wait_moment(hGroup, code, was.state) == ERROR_SUCCESS &&
+        has_arrived(hGroup, &was, hDestinationNode))
+        return ERROR_SUCCESS;
+    return code;
 }
 
 DWORD WINAPI CancelClusterGroupOperation(HGROUP hGroup, DWORD dwCancelFlags_RESERVED)

@@ -1,14 +1,13 @@
 /* The API's calls for resources. */
 #include "base/text.h"
 #include "clusapi/answer.h"
+#include "clusapi/moment.h"
 #include "clusapi/resource_type.h"
 #include "clusapi/wide.h"
 
 #include <ClusAPI.h>
 
 /* Time for which a call waits for a resource's new state, before it returns ERROR_IO_PENDING. */
-enum { MOMENT_MS = 1000, POLL_MS_MAX = 50 };
-
 HRESOURCE WINAPI OpenClusterResourceEx(HCLUSTER hCluster, LPCWSTR lpszResourceName,
                                        DWORD dwDesiredAccess, DWORD *lpdwGrantedAccess)
 {
@@ -141,16 +140,12 @@ static bool provider_has_failed(HRESOURCE handle)
     return has_failed;
 }
 
-/* Make a change, and wait a moment for it to end in the state `goal`: many programs take any result
- * but 0 for a failure. */
-static DWORD operate(HRESOURCE resource, struct change *change, CLUSTER_RESOURCE_STATE goal)
+/* Wait a moment for a change that has returned `code` to end in the state `goal`. */
+static DWORD resource_wait_moment(HRESOURCE resource, DWORD code, CLUSTER_RESOURCE_STATE goal)
 {
-    DWORD code = object_change(resource, HANDLE_RESOURCE, change), last_error = GetLastError();
-    ULONGLONG until_ms = GetTickCount64() + MOMENT_MS;
+    DWORD last_error = GetLastError();
 
-    for (DWORD poll_ms = 1; code == ERROR_IO_PENDING && GetTickCount64() < until_ms;) {
-        Sleep(poll_ms);
-        poll_ms = poll_ms < POLL_MS_MAX ? 2 * poll_ms : poll_ms;
+    for (struct moment m = moment_begin(); code == ERROR_IO_PENDING && moment_pause(&m);) {
         int state = object_read_state(resource, HANDLE_RESOURCE);
         if (state == (int)goal)
             code = ERROR_SUCCESS;
@@ -170,7 +165,7 @@ DWORD WINAPI OnlineClusterResourceEx(HRESOURCE hResource, DWORD dwOnlineFlags, P
                             .buffer = lpInBuffer,
                             .buffer_size = cbInBufferSize};
 
-    return operate(hResource, &change, ClusterResourceOnline);
+    return object_change(hResource, HANDLE_RESOURCE, &change);
 }
 
 DWORD WINAPI OnlineClusterResourceEx2(HRESOURCE hResource, DWORD dwOnlineFlags, PBYTE lpInBuffer,
@@ -182,7 +177,9 @@ DWORD WINAPI OnlineClusterResourceEx2(HRESOURCE hResource, DWORD dwOnlineFlags, 
 
 DWORD WINAPI OnlineClusterResource(HRESOURCE hResource)
 {
-    return OnlineClusterResourceEx(hResource, 0, NULL, 0);
+    DWORD code = OnlineClusterResourceEx(hResource, 0, NULL, 0);
+
+    return resource_wait_moment(hResource, code, ClusterResourceOnline);
 }
 
 DWORD WINAPI OfflineClusterResourceEx(HRESOURCE hResource, DWORD dwOfflineFlags, PBYTE lpInBuffer,
@@ -197,7 +194,7 @@ DWORD WINAPI OfflineClusterResourceEx(HRESOURCE hResource, DWORD dwOfflineFlags,
         .buffer = lpInBuffer,
         .buffer_size = cbInBufferSize};
 
-    return operate(hResource, &change, ClusterResourceOffline);
+    return object_change(hResource, HANDLE_RESOURCE, &change);
 }
 
 DWORD WINAPI OfflineClusterResourceEx2(HRESOURCE hResource, DWORD dwOfflineFlags, PBYTE lpInBuffer,
@@ -209,15 +206,19 @@ DWORD WINAPI OfflineClusterResourceEx2(HRESOURCE hResource, DWORD dwOfflineFlags
 
 DWORD WINAPI OfflineClusterResource(HRESOURCE hResource)
 {
-    return OfflineClusterResourceEx(hResource, 0, NULL, 0);
+    DWORD code = OfflineClusterResourceEx(hResource, 0, NULL, 0);
+
+    return resource_wait_moment(hResource, code, ClusterResourceOffline);
 }
 
 DWORD WINAPI RestartClusterResource(HRESOURCE hResource, DWORD dwFlags)
 {
     struct change change = {.call.method = "resource.restart"};
 
-    return dwFlags == 0 ? operate(hResource, &change, ClusterResourceOnline)
-                        : ERROR_INVALID_PARAMETER;
+    if (dwFlags != 0)
+        return ERROR_INVALID_PARAMETER;
+    DWORD code = object_change(hResource, HANDLE_RESOURCE, &change);
+    return resource_wait_moment(hResource, code, ClusterResourceOnline);
 }
 
 DWORD WINAPI FailClusterResource(HRESOURCE hResource)

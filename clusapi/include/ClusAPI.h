@@ -153,7 +153,8 @@ CLUSTER_GROUP_STATE WINAPI GetClusterGroupState(_In_ HGROUP hGroup,
                                                 _Inout_opt_ LPDWORD lpcchNodeName);
 
 /* If hDestinationNode is NULL, OnlineClusterGroup leaves the group on its node, and
- * MoveClusterGroup moves it to the best one. */
+ * MoveClusterGroup moves it to the best one. These three return 0 if they are done within a
+ * second, else ERROR_IO_PENDING. */
 DWORD WINAPI OnlineClusterGroup(_In_ HGROUP hGroup, _In_opt_ HNODE hDestinationNode);
 DWORD WINAPI OfflineClusterGroup(_In_ HGROUP hGroup);
 DWORD WINAPI MoveClusterGroup(_In_ HGROUP hGroup, _In_opt_ HNODE hDestinationNode);

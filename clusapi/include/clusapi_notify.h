@@ -26,12 +26,12 @@ HCHANGE WINAPI CreateClusterNotifyPort(HCHANGE hChange, HCLUSTER hCluster, DWORD
                                        DWORD_PTR dwNotifyKey);
 
 /* Add one object or registry key to a port. If the filter has the object's state, the port reports
- * that state at once. */
+ * that state at once. Flags for other kinds of objects give ERROR_INVALID_PARAMETER. */
 DWORD WINAPI RegisterClusterNotify(HCHANGE hChange, DWORD dwFilterType, HANDLE hObject,
                                    DWORD_PTR dwNotifyKey);
 
 /* Take the next notification, or return WAIT_TIMEOUT. After ERROR_MORE_DATA, the notification is
- * still the next one. */
+ * still the next one. A call without a buffer for the name takes it. */
 DWORD WINAPI GetClusterNotify(HCHANGE hChange, DWORD_PTR *lpdwNotifyKey, LPDWORD lpdwFilterType,
                               LPWSTR lpszName, LPDWORD lpcchName, DWORD dwMilliseconds);
 

@@ -184,6 +184,7 @@ FOR_BOTH(fails_without_failing_the_resource)
     expect(send_text(99, ""), ERROR_INVALID_FUNCTION, "does not know");
     expect(send_text(SOURCE, "echo 87 too big; exit 1"), ERROR_INVALID_PARAMETER, "too big");
     expect(send_text(SOURCE, "echo 8x; exit 9"), ERROR_GEN_FAILURE, "status 9: 8x");
+    expect(send_text(SOURCE, "echo 1722 down; exit 1"), ERROR_GEN_FAILURE, "status 1: 1722 down");
     expect(send_text(SOURCE, "echo 0 fine; exit 1"), ERROR_GEN_FAILURE, "status 1: 0 fine");
     expect(send_text(SOURCE, "kill -9 0"), ERROR_GEN_FAILURE, "signal 9");
     expect(send_text(SOURCE, "yes"), ERROR_INVALID_DATA, "64 KiB");

@@ -72,7 +72,7 @@ static void operations(HGROUP g, HRESOURCE r)
 {
     IS(0, wanted_state(g));
     OK(OfflineClusterGroup(g));
-    GIVES(997, OnlineClusterGroup(g, n2));
+    GIVES(997, OnlineClusterGroupEx(g, n2, 0, NULL, 0));
     BECOMES(TRUE, group_is(g, ClusterGroupOnline, L"n2"));
     IS(1, wanted_state(g));
     OK(OnlineClusterGroup(g, NULL));

@@ -70,8 +70,31 @@ static void sizes_before_the_notification(void)
     group_end(group, NULL);
 }
 
+/* BECOMES repeats a round on a machine that is too busy to finish it within the second. */
+static BOOL round_is_done_at_once(HGROUP group, HRESOURCE dummy)
+{
+    BECOMES(TRUE, group_state(group) != ClusterGroupPending);
+    return OnlineClusterGroup(group, n1) == 0 && group_is(group, ClusterGroupOnline, L"n1") &&
+           MoveClusterGroup(group, n2) == 0 && group_is(group, ClusterGroupOnline, L"n2") &&
+           MoveClusterGroup(group, NULL) == 0 && wcscmp(owner_of(group), L"n2") != 0 &&
+           OfflineClusterResource(dummy) == 0 && OnlineClusterResource(dummy) == 0 &&
+           OfflineClusterGroup(group) == 0 && group_state(group) == ClusterGroupOffline;
+}
+
+static void only_zero_for_success(void)
+{
+    HGROUP group = group_on(L"quick", n1);
+    HRESOURCE dummy = dummy_in(group, L"quick");
+
+    BECOMES(TRUE, round_is_done_at_once(group, dummy));
+    GIVES(997, OnlineClusterResourceEx(dummy, 0, NULL, 0));
+    BECOMES(ClusterGroupOnline, group_state(group));
+    group_end(group, dummy, NULL);
+}
+
 void habit_checks(void)
 {
+    only_zero_for_success();
     properties_without_effect();
     texts_with_a_whole_buffer();
     properties_of_a_type_in_its_key();
