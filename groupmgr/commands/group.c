@@ -44,7 +44,7 @@ static uint32_t group_create_check(const struct cluster *c, const struct command
 {
     uint32_t code;
 
-    if (!name_is_valid(cmd->name))
+    if (!name_may_be_given(c, cmd->name, GUID_GROUP))
         return refuse(reply, ERROR_INVALID_NAME, "name of the group");
     if (find_group_by_name(c, cmd->name) != NULL)
         return refuse(reply, ERROR_OBJECT_ALREADY_EXISTS, "%s", cmd->name);

@@ -12,13 +12,13 @@
 
 enum { WAS_BYTES = NAME_BYTES_MAX + 16 };
 
-static uint32_t rename_check(const struct cluster *c, const struct command *cmd, bool is_free,
-                             struct reply *reply)
+static uint32_t rename_check(const struct cluster *c, const struct command *cmd,
+                             enum guid_kind kind, bool is_free, struct reply *reply)
 {
     if (c->level < RENAME_LEVEL)
         return refuse(reply, ERROR_CLUSTER_INCOMPATIBLE_VERSIONS, "needs functional level %u",
                       (unsigned)RENAME_LEVEL);
-    if (!name_is_valid(cmd->rename.new_name))
+    if (!name_may_be_given(c, cmd->rename.new_name, kind))
         return refuse(reply, ERROR_INVALID_NAME, "the new name of %s", cmd->name);
     return is_free ? 0 : refuse(reply, ERROR_OBJECT_ALREADY_EXISTS, "%s", cmd->rename.new_name);
 }
@@ -32,7 +32,7 @@ uint32_t apply_group_rename(struct cluster *c, const struct command *cmd, struct
 
     if (g == NULL)
         return refuse(reply, ERROR_GROUP_NOT_FOUND, "%s", cmd->name != NULL ? cmd->name : "");
-    code = rename_check(c, cmd, namesake == NULL || namesake == g, reply);
+    code = rename_check(c, cmd, GUID_GROUP, namesake == NULL || namesake == g, reply);
     if (code != 0 || strcmp(g->group.name, cmd->rename.new_name) == 0)
         return code;
     snprintf(was, sizeof was, "name was %s", g->group.name);
@@ -49,7 +49,7 @@ uint32_t apply_resource_rename(struct cluster *c, const struct command *cmd, str
 
     if (r == NULL)
         return refuse(reply, ERROR_RESOURCE_NOT_FOUND, "%s", cmd->name != NULL ? cmd->name : "");
-    code = rename_check(c, cmd, namesake == NULL || namesake == r, reply);
+    code = rename_check(c, cmd, GUID_RESOURCE, namesake == NULL || namesake == r, reply);
     if (code != 0 || strcmp(r->resource.name, cmd->rename.new_name) == 0)
         return code;
     if (resource_runs(r))

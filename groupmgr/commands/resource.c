@@ -20,7 +20,7 @@ static uint32_t resource_create_check(struct cluster *c, const struct command *c
     if (find_group_by_name(c, cmd->settings.group) == NULL)
         return refuse(reply, ERROR_GROUP_NOT_FOUND, "%s",
                       cmd->settings.group != NULL ? cmd->settings.group : "");
-    if (!name_is_valid(cmd->name))
+    if (!name_may_be_given(c, cmd->name, GUID_RESOURCE))
         return refuse(reply, ERROR_INVALID_NAME, "name of the resource");
     if (find_resource_by_name(c, cmd->name) != NULL)
         return refuse(reply, ERROR_OBJECT_ALREADY_EXISTS, "%s", cmd->name);

@@ -3,7 +3,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/guid.h"
 #include "groupmgr/state/affinity.h"
 #include "groupmgr/state/common_property.h"
 #include "groupmgr/state/digest.h"
@@ -284,7 +283,7 @@ struct group_record *group_insert(struct cluster *c, uint64_t id, const char *na
 {
     struct group_record *g = xcalloc(1, sizeof *g);
 
-    assert(find_group(c, id) == NULL && find_group_by_name(c, name) == NULL);
+    assert(find_group(c, id) == NULL && find_group_called(c, name) == NULL);
     g->cluster = c;
     g->group.id = id;
     g->group.name = xstrdup(name);
@@ -313,7 +312,7 @@ void group_rename(struct cluster *c, struct group_record *g, const char *name)
     free(g->folded_name);
     g->group.name = xstrdup(name);
     g->folded_name = name_fold(name);
-    assert(find_group_by_name(c, name) == NULL);
+    assert(find_group_called(c, name) == NULL);
     HASH_ADD_KEYPTR(by_name, c->groups_by_name, g->folded_name, strlen(g->folded_name), g);
     digest_touch(c, &g->tracked);
 }
@@ -366,7 +365,7 @@ struct resource_record *resource_insert(struct cluster *c, uint64_t id, const ch
     struct resource_record *r = xcalloc(1, sizeof *r);
     struct group *group = &g->group;
 
-    assert(find_resource(c, id) == NULL && find_resource_by_name(c, name) == NULL);
+    assert(find_resource(c, id) == NULL && find_resource_called(c, name) == NULL);
     r->resource.id = id;
     r->resource.name = xstrdup(name);
     r->resource.type = xstrdup("");
@@ -396,7 +395,7 @@ void resource_rename(struct cluster *c, struct resource_record *r, const char *n
     free(r->folded_name);
     r->resource.name = xstrdup(name);
     r->folded_name = name_fold(name);
-    assert(find_resource_by_name(c, name) == NULL);
+    assert(find_resource_called(c, name) == NULL);
     HASH_ADD_KEYPTR(by_name, c->resources_by_name, r->folded_name, strlen(r->folded_name), r);
     digest_touch(c, &r->tracked);
 }
@@ -548,17 +547,11 @@ struct group_record *find_group(const struct cluster *c, uint64_t id)
     return g;
 }
 
-struct group_record *find_group_by_name(const struct cluster *c, const char *name)
+struct group_record *find_group_called(const struct cluster *c, const char *name)
 {
-    struct group_record *g = NULL;
-    char *folded;
-    uint64_t id;
+    struct group_record *g;
+    char *folded = name_fold(name);
 
-    if (name == NULL)
-        return NULL;
-    if (c->level >= GUID_LEVEL && guid_parse(name, GUID_GROUP, &id) && find_group(c, id) != NULL)
-        return find_group(c, id);
-    folded = name_fold(name);
     HASH_FIND(by_name, c->groups_by_name, folded, strlen(folded), g);
     free(folded);
     return g;
@@ -572,19 +565,41 @@ struct resource_record *find_resource(const struct cluster *c, uint64_t id)
     return r;
 }
 
-struct resource_record *find_resource_by_name(const struct cluster *c, const char *name)
+struct resource_record *find_resource_called(const struct cluster *c, const char *name)
 {
-    struct resource_record *r = NULL;
-    char *folded;
-    uint64_t id;
+    struct resource_record *r;
+    char *folded = name_fold(name);
 
-    if (name == NULL)
-        return NULL;
-    if (c->level >= GUID_LEVEL && guid_parse(name, GUID_RESOURCE, &id) &&
-        find_resource(c, id) != NULL)
-        return find_resource(c, id);
-    folded = name_fold(name);
     HASH_FIND(by_name, c->resources_by_name, folded, strlen(folded), r);
     free(folded);
     return r;
+}
+
+/* Get the id that `name` stands for if it is a GUID of this kind; else 0. */
+static uint64_t id_in(const struct cluster *c, const char *name, enum guid_kind kind)
+{
+    uint64_t id;
+
+    return c->level >= GUID_LEVEL && guid_parse(name, kind, &id) ? id : 0;
+}
+
+bool name_may_be_given(const struct cluster *c, const char *name, enum guid_kind kind)
+{
+    return name_is_valid(name) && id_in(c, name, kind) == 0;
+}
+
+struct group_record *find_group_by_name(const struct cluster *c, const char *name)
+{
+    if (name == NULL)
+        return NULL;
+    struct group_record *g = find_group(c, id_in(c, name, GUID_GROUP));
+    return g != NULL ? g : find_group_called(c, name);
+}
+
+struct resource_record *find_resource_by_name(const struct cluster *c, const char *name)
+{
+    if (name == NULL)
+        return NULL;
+    struct resource_record *r = find_resource(c, id_in(c, name, GUID_RESOURCE));
+    return r != NULL ? r : find_resource_called(c, name);
 }

@@ -10,6 +10,7 @@
 #include <assert.h>
 
 #include "base/error.h"
+#include "base/guid.h"
 #include "base/memory.h"
 #include "groupmgr/groupmgr.h"
 #include "groupmgr/state/timer.h"
@@ -322,9 +323,17 @@ char *name_fold(const char *name);
 struct node_record *find_node(const struct cluster *c, uint32_t id);
 struct node_record *find_node_by_name(const struct cluster *c, const char *name);
 struct group_record *find_group(const struct cluster *c, uint64_t id);
-struct group_record *find_group_by_name(const struct cluster *c, const char *name);
 struct resource_record *find_resource(const struct cluster *c, uint64_t id);
+/* Find what a caller means by `name`, which may be NULL: the object with that GUID, or else the one
+ * with that name. */
+struct group_record *find_group_by_name(const struct cluster *c, const char *name);
 struct resource_record *find_resource_by_name(const struct cluster *c, const char *name);
+/* Find the object that has this very name. A name that was given at a lower functional level may be
+ * the GUID of another object. */
+struct group_record *find_group_called(const struct cluster *c, const char *name);
+struct resource_record *find_resource_called(const struct cluster *c, const char *name);
+/* Return whether `name` is valid, and does not stand for an object of `kind`, now or later. */
+bool name_may_be_given(const struct cluster *c, const char *name, enum guid_kind kind);
 
 /* For functions that return what is wrong: return the condition, as text, if it does not hold. */
 #define MUST(condition)        \

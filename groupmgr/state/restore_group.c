@@ -100,7 +100,7 @@ bool group_read(struct cluster *c, const struct value *v)
     name = read_str(&r, "name");
     owner = find_node(c, read_u32(&r, "owner"));
     if (id == 0 || (c->groups != NULL && c->groups->prev->group.id >= id) || owner == NULL ||
-        !name_is_valid(name) || find_group_by_name(c, name) || c->group_count == GROUPS_MAX)
+        !name_is_valid(name) || find_group_called(c, name) || c->group_count == GROUPS_MAX)
         return false;
     g = group_insert(c, id, name, owner);
     group = &g->group;
@@ -268,7 +268,7 @@ bool resource_read(struct cluster *c, const struct value *v)
     name = read_str(&r, "name");
     g = find_group(c, read_uint(&r, "group", UINT64_MAX));
     if (id == 0 || g == NULL || !name_is_valid(name) || find_resource(c, id) ||
-        find_resource_by_name(c, name) || c->resource_count == RESOURCES_MAX)
+        find_resource_called(c, name) || c->resource_count == RESOURCES_MAX)
         return false;
     if (g->group.resource_count > 0 && g->group.resources[g->group.resource_count - 1]->id >= id)
         return false;
