@@ -19,7 +19,13 @@
 #include "node/api/table.h"
 #include "node/replica.h"
 
-enum { EVENTS_WAITING_MAX = 16 << 20 }; /* Bytes of events that a follower may leave unread. */
+enum {
+    EVENTS_WAITING_MAX = 16 << 20, /* Bytes of events that a follower may leave unread. */
+    /* All followers together get at most so many bytes of registry changes in so much time. Copying
+     * a large write for hundreds of them would hold the loop for as long as a lease lasts. */
+    CHANGES_BYTES_MAX = 16 << 20,
+    CHANGES_PERIOD_MS = 100,
+};
 
 /* Send `e`, unless `c` has had it. `params` holds its encoding with or without candidates, as `c`
  * wants it, or is empty. */
@@ -116,24 +122,63 @@ static bool drop_if_behind(struct connection *c)
     return true;
 }
 
+/* Return whether `len` more bytes of changes may be sent now, and count them if so. */
+static bool changes_fit(struct api *a, size_t len)
+{
+    uint64_t now_ms = uv_now(a->config.loop);
+
+    if (now_ms - a->changes_since_ms >= CHANGES_PERIOD_MS) {
+        a->changes_since_ms = now_ms;
+        a->changes_bytes = 0;
+    }
+    if (a->changes_bytes + len > CHANGES_BYTES_MAX)
+        return false;
+    a->changes_bytes += len;
+    return true;
+}
+
+static const struct bytes *changes_encoded(uint64_t number, const struct registry_steps *changes,
+                                           struct bytes *params)
+{
+    struct msgpack_sink m;
+
+    msgpack_sink_init(&m, params);
+    if (params->len == 0)
+        view_registry_changes(number, changes, &m.sink);
+    return params;
+}
+
 /* Tell the followers of the registry that it has reached its present number by `changes`. */
 static void send_changes(struct api *a, const struct registry_steps *changes)
 {
     uint64_t number = cluster_registry_number(replica_cluster(a->config.replica));
-    struct bytes params = BYTES_INIT; /* Encoded once for all followers. */
-    struct msgpack_sink m;
+    struct bytes whole = BYTES_INIT, missed = BYTES_INIT; /* Encoded once for all followers. */
 
-    msgpack_sink_init(&m, &params);
     for (struct connection *c = a->followers, *next; c != NULL; c = next) {
         next = c->next_follower;
         if (!c->with_registry || c->last_change == number || drop_if_behind(c))
             continue;
-        if (params.len == 0)
-            view_registry_changes(number, changes, &m.sink);
+        const struct bytes *params = changes_encoded(number, changes, &whole);
+        if (!changes_fit(a, params->len))
+            params = changes_encoded(number, &(struct registry_steps){0}, &missed);
         c->last_change = number;
-        rpc_notify(c->rpc, "registry", &params);
+        rpc_notify(c->rpc, "registry", params);
     }
-    bytes_release(&params);
+    bytes_release(&whole);
+    bytes_release(&missed);
+}
+
+static void send_to_all(struct api *a, const struct event *e, uint64_t number)
+{
+    struct bytes params[2] = {BYTES_INIT, BYTES_INIT}; /* Encoded once for all followers. */
+
+    for (struct connection *c = a->followers, *next; c != NULL; c = next) {
+        next = c->next_follower;
+        if (!drop_if_behind(c))
+            send_event(c, e, number, &params[c->with_candidates]);
+    }
+    bytes_release(&params[0]);
+    bytes_release(&params[1]);
 }
 
 void api_on_command(struct api *a)
@@ -148,19 +193,8 @@ void api_on_command(struct api *a)
     rights_review(a); /* Before the events: a caller does not get those of its own removal. */
     if (a->follower_count == 0)
         return;
-    for (unsigned i = 0; i < count; i++) {
-        struct bytes params[2] = {BYTES_INIT, BYTES_INIT}; /* Encoded once for all followers. */
-        struct connection *c, *next;
-
-        for (c = a->followers; c != NULL; c = next) {
-            next = c->next_follower;
-            if (!drop_if_behind(c))
-                send_event(c, cluster_change(cluster, i), first_number + i,
-                           &params[c->with_candidates]);
-        }
-        bytes_release(&params[0]);
-        bytes_release(&params[1]);
-    }
+    for (unsigned i = 0; i < count; i++)
+        send_to_all(a, cluster_change(cluster, i), first_number + i);
     if (cluster_registry_changes(cluster, &changes))
         send_changes(a, &changes);
 }
@@ -168,13 +202,14 @@ void api_on_command(struct api *a)
 /* A snapshot has taken the place of commands, whose events the followers have not had. */
 void api_on_restored(struct api *a)
 {
+    const struct cluster *cluster = replica_cluster(a->config.replica);
+    unsigned count = cluster_event_count(cluster);
+    uint64_t first_number = cluster_event_total(cluster) - count + 1;
+
     if (a->closing || a->consensus == NULL)
         return;
     rights_review(a);
-    for (struct connection *c = a->followers, *next; c != NULL; c = next) {
-        next = c->next_follower;
-        if (!drop_if_behind(c))
-            send_kept(c, 0);
-    }
+    for (unsigned i = 0; i < count; i++)
+        send_to_all(a, cluster_event(cluster, i), first_number + i);
     send_changes(a, &(struct registry_steps){0});
 }

@@ -40,6 +40,8 @@ struct api {
     struct rpc_server *unix_server, *tcp_server, *reached_server;
     struct connection *connections, *followers;
     unsigned follower_count;                      /* Connections that follow events. */
+    size_t changes_bytes;                         /* Of registry changes, sent to followers */
+    uint64_t changes_since_ms;                    /* since this time. */
     struct lent_client to_lend[LENT_CLIENTS_MAX]; /* Not lent at the moment. */
     unsigned to_lend_count;
     struct lists lists;

@@ -86,6 +86,17 @@ def test_a_follower_gets_changes_and_no_events(cluster):
         assert not [e for e in a.call("events.list") if e["command"] == "registry-write"]
 
 
+def test_a_large_write_is_not_copied_for_hundreds_of_followers(cluster):
+    with contextlib.ExitStack() as stack:
+        writer, *followers = [stack.enter_context(contextlib.closing(cluster.rpc("n1")))
+                              for _ in range(100)]
+        for follower in followers:
+            follower.call("events.follow", registry=True)
+        writer.call("registry.write", steps=[put("Wide", v, bytes(250 << 10)) for v in "abcd"])
+        whole = [next_change(follower)["changes"] is not None for follower in followers]
+        assert whole[0] and sum(whole) <= 16
+
+
 def test_the_command(cluster):
     cluster.cli("n1", "registry", "set", "Cli\\Jobs", "Target", "/srv/bäckup")
     cluster.cli("n1", "registry", "set", "Cli\\Jobs", "Keep", "14", "--dword")
