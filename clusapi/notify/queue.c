@@ -36,7 +36,7 @@ struct queue {
     struct registered *registrations;
     struct queued *waiting;
     size_t bytes;
-    bool overflowed; /* The last notification tells that later ones were dropped. */
+    struct queued *overflow; /* The notification that tells that later ones are dropped; or NULL. */
     bool closed;
     struct event *events;
 };
@@ -62,13 +62,13 @@ static void first_drop(struct queue *q)
     struct queued *first = q->waiting;
 
     DL_DELETE(q->waiting, first);
+    if (first == q->overflow)
+        q->overflow = NULL;
     q->bytes -= first->bytes;
     bytes_release(&first->n.buffer);
     free(first);
-    if (q->waiting == NULL) {
-        q->overflowed = false;
+    if (q->waiting == NULL)
         events_update(q);
-    }
 }
 
 static void registered_free(struct registered *entry)
@@ -166,13 +166,14 @@ static void put(struct queue *q, const struct registration *r, uint64_t flag,
 {
     /* Nothing follows the word of an overflow until the program has read it. What the program reads
      * from the cluster afterwards is then newer than all that was dropped. */
-    if (q->overflowed)
+    if (q->overflow != NULL)
         return;
-    q->overflowed = q->bytes > QUEUE_BYTES_MAX;
-    if (q->overflowed)
-        loss_append(q, r);
-    else
+    if (q->bytes <= QUEUE_BYTES_MAX) {
         append(q, r, flag, n);
+        return;
+    }
+    loss_append(q, r);
+    q->overflow = q->waiting->prev;
 }
 
 static void offer_to(struct queue *q, const struct registration *r, const struct notice *n)
@@ -289,7 +290,7 @@ void queue_tell_loss(struct queue *q, const void *source, enum loss loss)
         if (told == NULL || filter_match(q->version, &entry->r, &asked) != 0)
             told = &entry->r;
     }
-    if (told != NULL && matters && !q->overflowed)
+    if (told != NULL && matters && q->overflow == NULL)
         loss_append(q, told);
     pthread_mutex_unlock(&q->mutex);
 }

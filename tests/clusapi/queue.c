@@ -4,7 +4,7 @@
 #include "base/memory.h"
 #include "clusapi/notify/queue.h"
 
-static int source, other_source, handle;
+static int source, other_source, handle, other_handle;
 
 struct taken {
     DWORD_PTR key;
@@ -103,13 +103,21 @@ Test(queue, a_full_queue_tells_the_loss_last_and_then_goes_on)
 
     for (unsigned i = 0; i < OFFERS; i++)
         queue_offer(q, &source, &n);
+    queue_register(q,
+                   &(struct registration){.handle = &other_handle,
+                                          .topic = {CLUSTER_OBJECT_TYPE_GROUP, 6, "web"},
+                                          .filter = CLUSTER_CHANGE_GROUP_HANDLE_CLOSE_V2,
+                                          .id = ""},
+                   NULL);
+    queue_forget_handle(q, &other_handle);
     while ((flag = take(q).flag) == n.flag)
         kept++;
     cr_expect(kept > 0 && kept < OFFERS);
     cr_expect_eq(flag, CLUSTER_CHANGE_CLUSTER_LOST_NOTIFICATIONS_V2);
-    cr_expect_eq(take(q).flag, 0);
-    queue_offer(q, &source, &n);
+    queue_offer(q, &source, &n); /* The queue is not empty yet. */
+    cr_expect_eq(take(q).flag, CLUSTER_CHANGE_GROUP_HANDLE_CLOSE_V2);
     cr_expect_eq(take(q).flag, n.flag);
+    cr_expect_eq(take(q).flag, 0);
     handled_release(q);
     free(buffer);
 }
