@@ -130,6 +130,12 @@ uint64_t stream_position(const struct stream *s)
     return s->position;
 }
 
+void stream_skip(struct stream *s, uint64_t number)
+{
+    if (number > s->position)
+        s->position = number;
+}
+
 /* ------------------------------------------------------------ reconnecting */
 
 static void node_leave(struct stream *s)
@@ -149,7 +155,7 @@ static bool reconnect(struct stream *s, struct arena *a)
                                   value_number(answer, "number") < s->position)) {
         s->epoch = value_number(answer, "epoch");
         s->position = value_number(answer, "number");
-        s->tells_gap = true;
+        s->tells_gap = s->tells_registry_gap = true;
         code = ERROR_RETRY;
     }
     if (code != ERROR_SUCCESS) {

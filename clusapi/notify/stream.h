@@ -39,6 +39,8 @@ void stream_stop(struct stream *s);
 enum stream_item stream_next(struct stream *s, struct arena *a, const struct value **ret);
 /* Get the number of the last event that was handed out or skipped. */
 uint64_t stream_position(const struct stream *s);
+/* Hand out no event up to this number. */
+void stream_skip(struct stream *s, uint64_t number);
 
 /* The read that tells the number of the newest event: stream_newest() takes it from the answer. */
 void stream_newest_call(struct call *ret, struct params *ret_more);

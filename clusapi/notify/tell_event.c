@@ -160,9 +160,33 @@ static void cluster_event_tell(struct teller *t, const struct value *event)
     }
 }
 
+static bool is_move(const struct value *event)
+{
+    return answer_is(event, "command", "resource-move");
+}
+
+/* Return whether the object of `event`, which the mirror lacks, belongs into it. */
+static bool is_new(const struct teller *t, enum handle_kind kind, const struct value *event)
+{
+    const struct mirrored *namesake =
+        mirror_find_name(&t->mirror, kind, answer_text(event, "name"));
+
+    /* A resource that changes its group while the mirror is read may be on none of the pages. */
+    if (kind == HANDLE_RESOURCE && is_move(event))
+        return parent_in(t, kind, event) != 0;
+    /* Ids rise. If the mirror has a later object of that name, this one is gone already. */
+    return (namesake == NULL || namesake->id < value_number(event, "id")) &&
+           begins_with_any(event, "cause", kind == HANDLE_NODE ? "joined node-up" : "created");
+}
+
 static struct mirrored *new_object_tell(struct teller *t, enum handle_kind kind,
                                         const struct value *event)
 {
+    struct mirrored *replaced =
+        kind == HANDLE_NODE ? mirror_find_name(&t->mirror, kind, answer_text(event, "name")) : NULL;
+
+    if (replaced != NULL) /* See is_deleted(). */
+        tell_deleted(t, replaced);
     struct mirrored *o =
         mirror_add(&t->mirror, kind, value_number(event, "id"), answer_text(event, "name"));
     const char *type = NULL;
@@ -178,6 +202,23 @@ static struct mirrored *new_object_tell(struct teller *t, enum handle_kind kind,
     return o;
 }
 
+/* Tell the group of the resource `o`. An event has the group that the resource was in when the
+ * event was sent. So a move that is told late may seem to lead to where the resource is already. */
+static void group_tell(struct teller *t, struct mirrored *o, const struct value *event)
+{
+    uint64_t group = parent_in(t, o->kind, event);
+
+    if (o->parent == 0) /* Its group was created or renamed while the mirror was read. */
+        o->parent = group;
+    if (!is_move(event) || value_number(event, "from_code") != value_number(event, "to_code"))
+        return;
+    if (group != 0 && group != o->parent)
+        tell_parent(t, o, group);
+    else
+        tell_text(t, notice_of(t, o, CLUSTER_CHANGE_RESOURCE_OWNER_GROUP_V2),
+                  notice_of(t, o, 0).parent_id);
+}
+
 /* Tell the states that have changed with that of `node`, and that have no events: the cluster
  * records those of only a few of a node's interfaces (docs/networks.md). */
 static void unrecorded_links_tell(struct teller *t, const struct mirrored *node)
@@ -185,8 +226,9 @@ static void unrecorded_links_tell(struct teller *t, const struct mirrored *node)
     enum { RECORDED = 4 };
     unsigned count = 0;
 
+    /* The interfaces of a replaced node have its former id until they have an event. */
     for (const struct mirrored *o = t->mirror.by_id[HANDLE_INTERFACE]; o != NULL; o = o->by_id.next)
-        count += o->parent == node->id;
+        count += o->parent == node->id || mirror_find(&t->mirror, HANDLE_NODE, o->parent) == NULL;
     for (enum handle_kind kind = HANDLE_NETWORK; count > RECORDED && kind <= HANDLE_INTERFACE;
          kind++) {
         const struct value *all = NULL;
@@ -197,6 +239,8 @@ static void unrecorded_links_tell(struct teller *t, const struct mirrored *node)
             struct mirrored *o = mirror_find(&t->mirror, kind, value_number(&all->items[i], "id"));
             int state = (int)value_number(&all->items[i], "state_code");
 
+            if (o != NULL && answer_is(&all->items[i], "node", node->name))
+                o->parent = node->id;
             if (o != NULL && o->state != state)
                 tell_state(t, o, state);
         }
@@ -205,7 +249,11 @@ static void unrecorded_links_tell(struct teller *t, const struct mirrored *node)
 
 static void state_tell(struct teller *t, struct mirrored *o, const struct value *event)
 {
-    tell_state(t, o, (int)value_number(event, "to_code"));
+    int state = (int)value_number(event, "to_code");
+
+    if ((o->kind == HANDLE_NETWORK || o->kind == HANDLE_INTERFACE) && o->state == state)
+        return; /* unrecorded_links_tell() has told it. */
+    tell_state(t, o, state);
     if (o->kind == HANDLE_NODE)
         unrecorded_links_tell(t, o);
 }
@@ -238,13 +286,14 @@ void tell_event(struct teller *t, const struct value *event)
     if (kind == HANDLE_CLUSTER || kind == HANDLE_NONE)
         return;
     struct mirrored *o = mirror_find(&t->mirror, kind, value_number(event, "id"));
-    if (o == NULL &&
-        begins_with_any(event, "cause", kind == HANDLE_NODE ? "joined node-up" : "created"))
+    if (o == NULL && is_new(t, kind, event))
         o = new_object_tell(t, kind, event);
     if (o == NULL) /* The mirror is newer than the event: the object was deleted later. */
         return;
     tell_name(t, o, answer_text(event, "name"));
-    if (kind != HANDLE_RESOURCE || answer_is(event, "command", "resource-move"))
+    if (kind == HANDLE_RESOURCE)
+        group_tell(t, o, event);
+    else
         tell_parent(t, o, parent_in(t, kind, event));
     if (value_number(event, "from_code") != value_number(event, "to_code"))
         state_tell(t, o, event);
@@ -258,11 +307,25 @@ void tell_event(struct teller *t, const struct value *event)
 
 /* ------------------------------------------------------------ after a gap */
 
+/* Resources are deleted before their groups. */
+static void deletions_tell(struct teller *t, const struct mirror *now, const enum handle_kind *kind)
+{
+    if (*kind == HANDLE_NONE)
+        return;
+    deletions_tell(t, now, kind + 1);
+    for (struct mirrored *o = t->mirror.by_id[*kind], *next; o != NULL; o = next) {
+        next = o->by_id.next;
+        if (mirror_find(now, *kind, o->id) == NULL)
+            tell_deleted(t, o);
+    }
+}
+
 void tell_differences(struct teller *t, struct mirror *now)
 {
-    const enum handle_kind *kind = mirror_kinds;
-
-    for (; *kind != HANDLE_NONE; kind++) {
+    /* Deletions come first: a new object may have the name of a deleted one, and a port of the
+     * first version tells only names. */
+    deletions_tell(t, now, mirror_kinds);
+    for (const enum handle_kind *kind = mirror_kinds; *kind != HANDLE_NONE; kind++) {
         for (struct mirrored *n = now->by_id[*kind]; n != NULL; n = n->by_id.next) {
             struct mirrored *o = mirror_find(&t->mirror, *kind, n->id);
 
@@ -278,13 +341,6 @@ void tell_differences(struct teller *t, struct mirror *now)
             tell_providers(t, o, &n->providers);
             if (o->state != n->state)
                 tell_state(t, o, n->state);
-        }
-    }
-    while (kind-- != mirror_kinds) { /* Resources are deleted before their groups. */
-        for (struct mirrored *o = t->mirror.by_id[*kind], *next; o != NULL; o = next) {
-            next = o->by_id.next;
-            if (mirror_find(now, *kind, o->id) == NULL)
-                tell_deleted(t, o);
         }
     }
 }

@@ -33,13 +33,36 @@ static void watch_free(struct handled *h)
     free(w);
 }
 
-/* Read the mirror anew after a gap, for as long as it takes. False if the watch was closed. */
+/* Ask the cluster for the number of its newest event. */
+static uint32_t newest_fetch(struct watch *w, unsigned wait_ms, uint64_t *ret)
+{
+    const struct value *answer = NULL;
+    struct arena a = {0};
+    struct params more;
+    struct call call;
+
+    stream_newest_call(&call, &more);
+    call.within_ms = wait_ms;
+    uint32_t code = session_call(w->teller.session, &call, &a, &answer);
+    if (code == ERROR_SUCCESS)
+        *ret = stream_newest(answer);
+    params_release(&more);
+    arena_release(&a);
+    return code;
+}
+
+/* Read the mirror anew after a gap, for as long as it takes. False if the watch was closed. Skip
+ * the events that are older than the new mirror: they would tell the past after the present. */
 static bool mirror_reload(struct watch *w, struct mirror *ret)
 {
-    while (!w->closed && mirror_load(ret, w->teller.session) != ERROR_SUCCESS) {
+    uint64_t newest = 0;
+
+    while (!w->closed && (newest_fetch(w, SESSION_CALL_MS, &newest) != ERROR_SUCCESS ||
+                          mirror_load(ret, w->teller.session) != ERROR_SUCCESS)) {
         mirror_release(ret);
         Sleep(RELOAD_PAUSE_MS);
     }
+    stream_skip(w->stream, newest);
     return !w->closed;
 }
 
@@ -152,17 +175,9 @@ const struct session *watch_session(const struct watch *w)
 uint32_t watch_catch_up(struct watch *w, unsigned wait_ms)
 {
     struct timespec until = deadline_in(wait_ms);
-    const struct value *answer = NULL;
-    struct arena a = {0};
-    struct params more;
-    struct call call;
+    uint64_t newest = 0;
+    uint32_t code = newest_fetch(w, wait_ms, &newest);
 
-    stream_newest_call(&call, &more);
-    call.within_ms = wait_ms;
-    uint32_t code = session_call(w->teller.session, &call, &a, &answer);
-    uint64_t newest = stream_newest(answer);
-    params_release(&more);
-    arena_release(&a);
     if (code != ERROR_SUCCESS || pthread_mutex_clocklock(&w->mutex, CLOCK_MONOTONIC, &until) != 0)
         return code;
     while (w->position < newest &&

@@ -6,6 +6,7 @@ import shutil
 import pytest
 from harness import Client, Cluster, wait_for
 from test_faults import cluster_of
+from test_notifications import program, subscriber  # noqa: F401
 
 pytestmark = pytest.mark.skipif(os.geteuid() != 0 or not all(map(shutil.which, ("ip", "nft"))),
                                 reason="network namespaces need root, ip and nft")
@@ -128,3 +129,17 @@ def test_interfaces_of_a_lost_node_are_unavailable(site):
     site.network.start(["n2"])
     site.wait("n2 - eth0", "Up")
     site.cluster.assert_equal_copies()
+
+
+def test_a_port_gets_each_state_of_many_interfaces_once(site, program):
+    for i in range(5):
+        site.ip("n2", "address", "add", f"10.78.{i}.2/24", "dev", "eth1")
+    site.wait("n2 - eth1 (6)", "Up")
+    with subscriber(program, site.cluster, "n1", 5) as s:
+        site.network.stop(["n2"])
+        site.wait("n2 - eth0", "Unavailable")
+        site.cli("group", "create", "last")
+        site.cli("group", "set", "last", "Description=last")
+        s.wait("changed", "last")
+        told = [line.name for line in s.told("changed") if line.name.startswith("n2")]
+        assert len(told) == len(set(told)) == 7

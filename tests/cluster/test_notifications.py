@@ -129,10 +129,10 @@ def test_a_gap_is_told_and_the_last_states_are_true(program):
             for i in range(EVENTS_KEPT):
                 assert client.change("cluster.set", properties={"Description": str(i)}) == 0
             s.process.send_signal(signal.SIGCONT)
-            s.wait("deleted", "goes")
+            s.wait("resource-state")
             assert [(line.word, line.name) for line in s.lines[1:]] == [
-                ("reconnect", "local"), ("lost", "local"), ("owner", "stays"),
-                ("group-state", "stays"), ("resource-state", "r"), ("deleted", "goes")]
+                ("reconnect", "local"), ("lost", "local"), ("deleted", "goes"),
+                ("owner", "stays"), ("group-state", "stays"), ("resource-state", "r")]
             assert s.wait("resource-state").number == ONLINE
 
 

@@ -1,7 +1,10 @@
 /* Prints the notifications of a port, one a line, until it is ended:
  *
- *     subscriber 1    groups that are added and deleted, by a port of the first version
+ *     subscriber 1    groups and nodes that are added and deleted, by a port of the first version
  *     subscriber 2    states, owners and deletions, by a port of the second version
+ *     subscriber 3    the values of the key A\B, by a port of the first version
+ *     subscriber 4    the writes to that key, by a port for batches
+ *     subscriber 5    interfaces' states, and properties of groups and resources, as 1
  *
  * A line has the time of CLOCK_MONOTONIC in ns, a word for the change, the object's name and, for a
  * state, its number. The first line, with the word "ready", comes when the port is registered. */
@@ -19,30 +22,66 @@ static void line_print(const char *word, const WCHAR *name, DWORD number)
     fflush(stdout);
 }
 
-static DWORD first_version_follow(HCLUSTER cluster)
+static const char *first_version_word(DWORD filter)
 {
-    HCHANGE port =
-        CreateClusterNotifyPort(INVALID_HANDLE_VALUE, cluster,
-                                CLUSTER_CHANGE_GROUP_ADDED | CLUSTER_CHANGE_GROUP_DELETED |
-                                    CLUSTER_CHANGE_CLUSTER_RECONNECT | CLUSTER_CHANGE_CLUSTER_STATE,
-                                0);
-    DWORD code = port != NULL ? ERROR_SUCCESS : GetLastError();
+    switch (filter) {
+    case CLUSTER_CHANGE_GROUP_ADDED:
+    case CLUSTER_CHANGE_NODE_ADDED:
+        return "added";
+    case CLUSTER_CHANGE_GROUP_DELETED:
+    case CLUSTER_CHANGE_NODE_DELETED:
+        return "deleted";
+    case CLUSTER_CHANGE_CLUSTER_RECONNECT:
+        return "reconnect";
+    case CLUSTER_CHANGE_CLUSTER_STATE:
+        return "unavailable";
+    default:
+        return "changed";
+    }
+}
 
-    for (const char *word = "ready"; code == ERROR_SUCCESS; word = NULL) {
+static DWORD first_version_follow(HANDLE object, DWORD filters)
+{
+    HCHANGE port = CreateClusterNotifyPort(INVALID_HANDLE_VALUE, INVALID_HANDLE_VALUE, 0, 0);
+    DWORD code = RegisterClusterNotify(port, filters, object, 0);
+
+    if (code == ERROR_SUCCESS)
+        line_print("ready", L"", 0);
+    while (code == ERROR_SUCCESS) {
         WCHAR name[256] = L"";
         DWORD length = ARRAYSIZE(name), filter = 0;
         DWORD_PTR key;
 
-        if (word == NULL)
-            code = GetClusterNotify(port, &key, &filter, name, &length, INFINITE);
-        line_print(word != NULL                                 ? word
-                   : filter == CLUSTER_CHANGE_GROUP_ADDED       ? "added"
-                   : filter == CLUSTER_CHANGE_GROUP_DELETED     ? "deleted"
-                   : filter == CLUSTER_CHANGE_CLUSTER_RECONNECT ? "reconnect"
-                                                                : "unavailable",
-                   name, 0);
+        code = GetClusterNotify(port, &key, &filter, name, &length, INFINITE);
+        for (WCHAR *blank; (blank = wcschr(name, L' ')) != NULL;)
+            *blank = L'_';
+        line_print(first_version_word(filter), name, 0);
     }
     return code;
+}
+
+static DWORD batches_follow(HKEY key)
+{
+    HREGBATCHPORT port;
+    LONG code = ClusterRegCreateBatchNotifyPort(key, &port);
+
+    if (code == ERROR_SUCCESS)
+        line_print("ready", L"", 0);
+    while (code == ERROR_SUCCESS || code == ERROR_RETRY) {
+        HREGBATCHNOTIFICATION batch;
+        CLUSTER_BATCH_COMMAND command;
+
+        code = ClusterRegGetBatchNotification(port, &batch);
+        if (code != ERROR_SUCCESS) {
+            line_print("lost", L"", 0);
+            continue;
+        }
+        while (ClusterRegBatchReadCommand(batch, &command) == ERROR_SUCCESS)
+            line_print(command.Command == CLUSREG_DELETE_KEY ? "deleted" : "changed",
+                       command.wzName, 0);
+        ClusterRegBatchCloseNotification(batch);
+    }
+    return (DWORD)code;
 }
 
 static const char *second_version_word(NOTIFY_FILTER_AND_TYPE what)
@@ -84,12 +123,35 @@ static DWORD second_version_follow(HCLUSTER cluster)
     return code;
 }
 
+static DWORD follow(HCLUSTER cluster, int way)
+{
+    HKEY key = NULL;
+
+    if (way == 3 || way == 4)
+        ClusterRegOpenKey(GetClusterKey(cluster, KEY_READ), L"A\\B", KEY_READ, &key);
+    switch (way) {
+    case 2:
+        return second_version_follow(cluster);
+    case 3:
+        return first_version_follow(key, CLUSTER_CHANGE_REGISTRY_VALUE);
+    case 4:
+        return batches_follow(key);
+    case 5:
+        return first_version_follow(cluster, CLUSTER_CHANGE_NETINTERFACE_STATE |
+                                                 CLUSTER_CHANGE_GROUP_PROPERTY |
+                                                 CLUSTER_CHANGE_RESOURCE_PROPERTY);
+    default:
+        return first_version_follow(
+            cluster, CLUSTER_CHANGE_GROUP_ADDED | CLUSTER_CHANGE_GROUP_DELETED |
+                         CLUSTER_CHANGE_NODE_ADDED | CLUSTER_CHANGE_NODE_DELETED |
+                         CLUSTER_CHANGE_CLUSTER_RECONNECT | CLUSTER_CHANGE_CLUSTER_STATE);
+    }
+}
+
 int main(int argc, char **argv)
 {
     HCLUSTER cluster = OpenClusterEx(NULL, GENERIC_READ, NULL);
-    DWORD code = cluster == NULL                         ? GetLastError()
-                 : argc > 1 && strcmp(argv[1], "2") == 0 ? second_version_follow(cluster)
-                                                         : first_version_follow(cluster);
+    DWORD code = cluster != NULL ? follow(cluster, argc > 1 ? atoi(argv[1]) : 1) : GetLastError();
 
     fprintf(stderr, "subscriber: error %u\n", code);
     return 1;
