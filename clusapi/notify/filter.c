@@ -116,6 +116,8 @@ static bool covers(enum port_version version, const struct registration *r, cons
 
     if (asked->type != changed->type && !(version == PORT_V1 && r->covers_all))
         return false;
+    if (n->is_for_subtree)
+        return !r->covers_all && key_path_below(asked->name, changed->name) != NULL;
     if (changed->type == TYPE(REGISTRY) && n->flag != PORT_BATCHES) {
         const char *below = key_path_below(changed->name, r->covers_all ? "" : asked->name);
 

@@ -30,6 +30,7 @@ struct notice {
     const char *id, *name, *parent_id, *type_name;
     const void *buffer;
     size_t buffer_len;
+    bool is_for_subtree; /* It is for the registrations at and below the key, not above. */
 };
 
 struct registration {

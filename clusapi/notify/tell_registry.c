@@ -12,6 +12,17 @@ static bool is_about_value(const struct value *change)
     return answer_is(change, "do", "set") || answer_is(change, "do", "delete");
 }
 
+/* Tell the keys that were deleted with `path` that their subkeys and values are gone. */
+static void subtree_tell(struct teller *t, const char *path)
+{
+    struct notice n = {.topic = {CLUSTER_OBJECT_TYPE_REGISTRY, 0, path}, .is_for_subtree = true};
+
+    n.flag = CLUSTER_CHANGE_REGISTRY_NAME_V2;
+    tell(t, n, NULL, 0);
+    n.flag = CLUSTER_CHANGE_REGISTRY_VALUE_V2;
+    tell(t, n, NULL, 0);
+}
+
 /* Tell the change of a value to its key, and that of a key to the key above. */
 static void key_tell(struct teller *t, const struct value *change)
 {
@@ -24,6 +35,8 @@ static void key_tell(struct teller *t, const struct value *change)
         n.flag = CLUSTER_CHANGE_REGISTRY_NAME_V2;
     }
     tell(t, n, NULL, 0);
+    if (answer_is(change, "do", "delete-key"))
+        subtree_tell(t, path);
 }
 
 static struct notice notice_of_type(const char *name)
@@ -101,6 +114,11 @@ static uint32_t owner_tell(struct teller *t, const struct value *changes, uint32
                n.topic.type != CLUSTER_OBJECT_TYPE_RESOURCE) {
         n.flag = flags->private;
         return values_tell(t, n, changes, at);
+    } else if (answer_is(change, "do", "delete-key") &&
+               (rest[0] == '\0' || name_equal(rest, PARAMETERS)) &&
+               n.topic.type != CLUSTER_OBJECT_TYPE_RESOURCE) {
+        n.flag = flags->private;
+        tell(t, n, NULL, 0);
     }
     return at;
 }

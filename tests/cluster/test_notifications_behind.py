@@ -111,6 +111,21 @@ def test_moves_of_a_resource_are_told_after_a_reconnection(program):
             s.wait("changed", "r", count=2)
 
 
+def test_the_deletion_of_a_key_is_told_to_ports_below_it(program):
+    with Cluster(1) as c:
+        client = Client(c)
+        assert client.change("group.create", name="db") == 0
+        own = f"Groups\\00000003-0000-0000-0000-{client.group('db')['id']:012x}"
+        steps = [put("A\\B", "v", b"1"), put(own + "\\Parameters", "v", b"1")]
+        assert client.change("registry.write", steps=steps) == 0
+        with subscriber(program, c, "n1", 3) as values, \
+                subscriber(program, c, "n1", 5) as properties:
+            steps = [{"do": "delete-key", "key": key} for key in ("a", own)]
+            assert client.change("registry.write", steps=steps) == 0
+            values.wait("changed")
+            properties.wait("changed", "db")
+
+
 def test_a_recovery_is_a_loss_for_batches_even_at_the_same_number(program):
     with Cluster() as c:
         client = Client(c)
