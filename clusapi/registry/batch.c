@@ -285,6 +285,8 @@ static void change_add(struct batch *b, const struct value *change, const char *
 
     while (kind <= CLUSREG_DELETE_VALUE && !answer_is(change, "do", forms[kind].does))
         kind++;
+    if (kind == CLUSREG_DELETE_KEY && key_path_below(watched, answer_text(change, "key")) != NULL)
+        step.key = ""; /* The watched key goes with a key above it. */
     if (step.key == NULL || kind > CLUSREG_DELETE_VALUE)
         return;
     if (forms[kind].form != OF_KEY) {

@@ -155,3 +155,12 @@ def test_a_node_that_is_replaced_is_deleted_and_added(program):
         c.script("join", "n3", "--replace")
         s.wait("added", "n3")
         assert words(s, "added", "deleted") == last + [("deleted", "n3"), ("added", "n3")]
+
+
+def test_the_deletion_of_a_key_is_told_to_batch_ports_below_it(program):
+    with Cluster(1) as c:
+        client = Client(c)
+        assert client.change("registry.write", steps=[put("A\\B", "v", b"1")]) == 0
+        with subscriber(program, c, "n1", 4) as s:
+            assert client.change("registry.write", steps=[{"do": "delete-key", "key": "a"}]) == 0
+            s.wait("deleted")
