@@ -26,9 +26,13 @@ static bool is_link_local(const struct ip_address *a)
                        : a->bytes[0] == 0xfe && (a->bytes[1] & 0xc0) == 0x80;
 }
 
+/* A secondary IPv4 address counts: the primary one may be that of a resource. If it is not, it is
+ * listed earlier, and is the one that is chosen. */
 static bool leads_to_a_subnet(const struct adapter_address *a)
 {
-    return !a->is_brief && !a->is_secondary && !is_link_local(&a->address) &&
+    bool is_temporary = a->is_secondary && a->address.len == 16;
+
+    return !a->is_brief && !is_temporary && !is_link_local(&a->address) &&
            a->address.prefix_length > 0 && a->address.prefix_length < 8 * a->address.len;
 }
 

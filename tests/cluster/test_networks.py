@@ -75,6 +75,17 @@ def test_plumbing_and_addresses_of_resources_are_left_out(site):
     site.wait("n1 - eth1 (2)", None)
 
 
+def test_an_address_counts_behind_that_of_a_resource(site):
+    """The kernel calls the later address of a subnet secondary."""
+    site.ip("n1", "address", "add", "10.76.0.80/24", "dev", "eth1", "valid_lft", "60",
+            "preferred_lft", "60")
+    site.ip("n1", "address", "add", "10.76.0.1/24", "dev", "eth1")
+    site.wait("n1 - eth1 (2)", "Up")
+    assert site.client.ask("interface.get", name="n1 - eth1 (2)")["address"] == "10.76.0.1"
+    site.ip("n1", "address", "flush", "dev", "eth1", "to", "10.76.0.0/24")
+    site.wait("n1 - eth1 (2)", None)
+
+
 def test_addresses_are_checked(site):
     def create(name, *properties):
         return site.cli("resource", "create", f"checked/{name}", "--type", "address", *properties,
