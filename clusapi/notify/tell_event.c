@@ -56,7 +56,7 @@ static void owners_tell(struct teller *t, const struct mirrored *o)
 
     if (now != NULL && o->kind == HANDLE_RESOURCE)
         listing_possible_owners(t->session, now, &t->arena, &possible);
-    for (uint32_t i = 0; i < answer_count(possible); i++)
+    for (uint32_t i = 0; possible != NULL && i < possible->len; i++)
         bytes_append(&ids, &(uint64_t){value_number(&possible->items[i], "id")}, sizeof(uint64_t));
     for (uint32_t i = 0; i < answer_count(preferred); i++) {
         const struct mirrored *node =

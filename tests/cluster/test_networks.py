@@ -4,10 +4,12 @@ import os
 import shutil
 
 import pytest
+import test_notifications
 from harness import Client, Cluster, wait_for
 from test_faults import cluster_of
-from test_notifications import program, subscriber  # noqa: F401
+from test_notifications import subscriber
 
+program = test_notifications.program
 pytestmark = pytest.mark.skipif(os.geteuid() != 0 or not all(map(shutil.which, ("ip", "nft"))),
                                 reason="network namespaces need root, ip and nft")
 

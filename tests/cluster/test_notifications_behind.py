@@ -4,9 +4,12 @@ import contextlib
 import signal
 
 import pytest
+import test_notifications
 from harness import IO_PENDING, Client, Cluster, in_thread, wait_for
-from test_notifications import EVENTS_KEPT, come_and_go, program, subscriber  # noqa: F401
+from test_notifications import EVENTS_KEPT, come_and_go, subscriber
 from test_registry import put
+
+program = test_notifications.program
 
 PAGE_ITEMS = 1000
 EVICT_REPLACE = 0x2
