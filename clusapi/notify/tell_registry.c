@@ -89,6 +89,20 @@ static uint32_t values_tell(struct teller *t, struct notice n, const struct valu
     return at - 1;
 }
 
+/* Note the name of a type that a program has made, which is written after the resource exists. */
+static void type_name_note(struct teller *t, uint64_t resource, const struct value *change)
+{
+    struct mirrored *o = mirror_find(&t->mirror, HANDLE_RESOURCE, resource);
+    struct key_value v = {0};
+
+    if (o == NULL || strncmp(o->type, "ocf:", strlen("ocf:")) != 0)
+        return;
+    key_value_decode(change, &t->arena, &v);
+    char *name = xstrdup(key_value_text(&v, o->type, &t->arena));
+    free(o->type);
+    o->type = name;
+}
+
 /* Tell what the change at `at` means for an object. Returns the last position that was told. */
 static uint32_t owner_tell(struct teller *t, const struct value *changes, uint32_t at)
 {
@@ -101,6 +115,9 @@ static uint32_t owner_tell(struct teller *t, const struct value *changes, uint32
     const struct type_flags *flags = filter_flags(n.topic.type);
     bool is_type = n.topic.type == CLUSTER_OBJECT_TYPE_RESOURCE_TYPE && rest[0] == '\0';
 
+    if (n.topic.type == CLUSTER_OBJECT_TYPE_RESOURCE && rest[0] == '\0' &&
+        answer_is(change, "value", "Type"))
+        type_name_note(t, n.topic.id, change);
     if (is_type && answer_is(change, "do", "delete-key")) {
         n.flag = flags->deleted;
         tell(t, n, NULL, 0);

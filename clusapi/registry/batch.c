@@ -152,6 +152,21 @@ LONG WINAPI ClusterRegBatchAddCommand(HREGBATCH hRegBatch, CLUSTER_REG_COMMAND d
     return batch_unlock(b, ERROR_SUCCESS);
 }
 
+/* Write the steps if the batch's key is still there: they would create it anew. */
+static uint32_t batch_write(struct batch *b, int *ret_failed)
+{
+    unsigned count = command_count(b), guards = !key_is_built_in(b->key->name);
+    struct key_step *steps = arena_alloc(&b->arena, (guards + count) * sizeof *steps);
+
+    steps[0] = (struct key_step){.does = "key-exists", .key = b->key->name};
+    memcpy(steps + guards, steps_of(b), count * sizeof *steps);
+    uint32_t code = store_write(b->key->session, steps, guards + count, ret_failed);
+    if (*ret_failed < 0)
+        return code;
+    *ret_failed -= (int)guards;
+    return *ret_failed < 0 ? ERROR_KEY_DELETED : code;
+}
+
 static uint32_t batch_commit(struct batch *b, int *ret_failed)
 {
     const struct key_step *steps = steps_of(b);
@@ -166,8 +181,7 @@ static uint32_t batch_commit(struct batch *b, int *ret_failed)
             return code != ERROR_SUCCESS ? code : ERROR_NOT_SUPPORTED;
         }
     }
-    return command_count(b) > 0 ? store_write(b->key->session, steps, command_count(b), ret_failed)
-                                : ERROR_SUCCESS;
+    return command_count(b) > 0 ? batch_write(b, ret_failed) : ERROR_SUCCESS;
 }
 
 LONG WINAPI ClusterRegCloseBatch(HREGBATCH hRegBatch, BOOL bCommit, INT *failedCommandNumber)

@@ -44,10 +44,10 @@ static uint32_t group_create_check(const struct cluster *c, const struct command
 {
     uint32_t code;
 
-    if (!name_may_be_given(c, cmd->name, GUID_GROUP))
-        return refuse(reply, ERROR_INVALID_NAME, "name of the group");
     if (find_group_by_name(c, cmd->name) != NULL)
         return refuse(reply, ERROR_OBJECT_ALREADY_EXISTS, "%s", cmd->name);
+    if (!name_may_be_given(c, cmd->name, GUID_GROUP))
+        return refuse(reply, ERROR_INVALID_NAME, "name of the group");
     if (c->group_count >= GROUPS_MAX)
         return refuse(reply, ERROR_CLUSTER_MAXNUM_OF_RESOURCES_EXCEEDED, "%u groups",
                       (unsigned)GROUPS_MAX);

@@ -20,10 +20,10 @@ static uint32_t resource_create_check(struct cluster *c, const struct command *c
     if (find_group_by_name(c, cmd->settings.group) == NULL)
         return refuse(reply, ERROR_GROUP_NOT_FOUND, "%s",
                       cmd->settings.group != NULL ? cmd->settings.group : "");
-    if (!name_may_be_given(c, cmd->name, GUID_RESOURCE))
-        return refuse(reply, ERROR_INVALID_NAME, "name of the resource");
     if (find_resource_by_name(c, cmd->name) != NULL)
         return refuse(reply, ERROR_OBJECT_ALREADY_EXISTS, "%s", cmd->name);
+    if (!name_may_be_given(c, cmd->name, GUID_RESOURCE))
+        return refuse(reply, ERROR_INVALID_NAME, "name of the resource");
     if (!name_is_valid(cmd->settings.type))
         return refuse(reply, ERROR_CLUSTER_RESOURCE_TYPE_NOT_FOUND, "a resource needs a type");
     if (c->resource_count >= RESOURCES_MAX)

@@ -92,8 +92,41 @@ static void only_zero_for_success(void)
     group_end(group, dummy, NULL);
 }
 
+static void a_batch_after_its_key(void)
+{
+    HKEY root = GetClusterKey(cluster, KEY_ALL_ACCESS), key = key_begin(L"Late"), again = NULL;
+    HREGBATCH batch = NULL;
+    INT failed = 0;
+
+    OK(ClusterRegCreateBatch(key, &batch));
+    OK(ClusterRegBatchAddCommand(batch, CLUSREG_SET_VALUE, L"A", REG_BINARY, "a", 1));
+    OK(ClusterRegDeleteKey(root, L"Late"));
+    GIVES(1018, ClusterRegCloseBatch(batch, TRUE, &failed));
+    IS(-1, failed);
+    GIVES(2, ClusterRegOpenKey(root, L"Late", KEY_READ, &again));
+    ClusterRegCloseKey(key);
+    ClusterRegCloseKey(root);
+}
+
+static void a_made_type_in_notifications(void)
+{
+    HCHANGE port = port_for_all(0);
+
+    OK(CreateClusterResourceType(cluster, L"Habit", L"Habit", AGENT, 0, 0));
+    HGROUP group = group_on(L"typed", n1);
+    HRESOURCE resource = CreateClusterResource(group, L"typed", L"Habit", 0);
+    OK(text_set(resource, CLUSCTL_RESOURCE_SET_COMMON_PROPERTIES, L"Description", L"new"));
+    HEARS_V2(port, RESOURCE, RESOURCE_COMMON_PROPERTY, L"typed");
+    SAYS(L"Habit", told.type);
+    CloseClusterNotifyPort(port);
+    group_end(group, resource, NULL);
+    OK(DeleteClusterResourceType(cluster, L"Habit"));
+}
+
 void habit_checks(void)
 {
+    a_batch_after_its_key();
+    a_made_type_in_notifications();
     only_zero_for_success();
     properties_without_effect();
     texts_with_a_whole_buffer();
