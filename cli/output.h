@@ -5,6 +5,7 @@
 
 #include <jansson.h>
 
+#include "base/duration.h"
 #include "cli/cli.h"
 
 /* ------------------------------------------------------------------- text */
@@ -21,8 +22,6 @@ unsigned text_width(const char *s);
 /* Get at most `width` columns of `s`, in `a`. */
 const char *text_fit(struct arena *a, const char *s, unsigned width);
 
-/* Get a duration in words: "20 ms", "0.4 s", "12 s", "5 min", "7 h", "3 d". */
-const char *text_duration(struct arena *a, uint64_t ms);
 /* Get how long `now_ms` is after `since_ms`: "12 s ago"; "-" if `since_ms` is 0. Never negative,
  * though a node's clock may be ahead of ours. */
 const char *text_ago(struct arena *a, uint64_t now_ms, uint64_t since_ms);
