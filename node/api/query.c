@@ -43,6 +43,13 @@ uint32_t answer_status(const struct query *q, const struct view *v, struct sink 
     return 0;
 }
 
+uint32_t answer_attention(const struct query *q, const struct view *v, struct sink *s)
+{
+    (void)q;
+    view_attention(v, s);
+    return 0;
+}
+
 /* Answer cluster.time, which a client calls before a change that it may have to repeat. This copy
  * of the state must be new enough to show whether the cluster has CALL_UNTIL_LEVEL: see
  * serve_time(). */

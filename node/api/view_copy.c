@@ -42,6 +42,21 @@ static const char *name_or_configured(const char *name, const char *configured)
     return name != NULL && name[0] != '\0' ? name : configured;
 }
 
+uint64_t view_copy_as_of_ms(const struct view *v)
+{
+    uint64_t heard_ms = consensus_arrived_ms(v->consensus);
+
+    return heard_ms != 0 ? clock_wall_ms() - (clock_boot_ms() - heard_ms) : 0;
+}
+
+bool view_copy_has_data(const struct view *v)
+{
+    struct consensus_end end;
+
+    consensus_log_end(v->consensus, &end);
+    return end.index > 1; /* The first entry of a log is its configuration, which is not data. */
+}
+
 void view_copy(const struct view *v, struct sink *s)
 {
     if (v->consensus == NULL) {
@@ -52,9 +67,7 @@ void view_copy(const struct view *v, struct sink *s)
     /* When the last applied entry came; 0: this process has applied none. */
     uint64_t heard_ms = consensus_arrived_ms(v->consensus), now_ms = clock_boot_ms();
     bool runs = v->executor != NULL && !executor_is_idle(v->executor);
-    struct consensus_end end;
 
-    consensus_log_end(v->consensus, &end);
     sink_kv_map(s, "copy", 8);
     sink_kv_str(s, "cluster",
                 name_or_configured(cluster_name(v->cluster),
@@ -63,10 +76,8 @@ void view_copy(const struct view *v, struct sink *s)
         s, "node",
         name_or_configured(view_node_name(v, v->self), v->config != NULL ? v->config->node : NULL));
     sink_kv_bool(s, "quorum", consensus_leader(v->consensus) != 0);
-    /* 0 until this process applies an entry: the state is empty or that of an old snapshot. */
-    sink_kv_uint(s, "as_of_ms", heard_ms != 0 ? clock_wall_ms() - (now_ms - heard_ms) : 0);
-    /* The first entry of a log is its configuration, which is not data. */
-    sink_kv_bool(s, "has_data", end.index > 1);
+    sink_kv_uint(s, "as_of_ms", view_copy_as_of_ms(v));
+    sink_kv_bool(s, "has_data", view_copy_has_data(v));
     sink_kv_bool(s, "had_services", has_services(v->cluster, v->self));
     sink_kv_bool(s, "runs_services", runs);
     sink_kv_uint(s, "ended_by_ms", runs ? 0 : ended_by_ms(v, heard_ms, now_ms));

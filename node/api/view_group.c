@@ -134,19 +134,26 @@ static void view_failovers_used_up(const struct view *v, const struct group *g, 
     sink_kv_uint(s, "until_ms", until_ms);
 }
 
-/* Write the first resource of `g` whose end waits for something, or nil. */
+const struct resource *view_obstructed_resource(const struct group *g)
+{
+    for (unsigned i = 0; i < g->resource_count; i++)
+        if (g->resources[i]->obstacle != NULL)
+            return g->resources[i];
+    return NULL;
+}
+
 static void view_obstacle(const struct group *g, struct sink *s)
 {
-    for (unsigned i = 0; i < g->resource_count; i++) {
-        if (g->resources[i]->obstacle == NULL)
-            continue;
-        sink_kv_map(s, "obstacle", 2);
-        sink_kv_str(s, "resource", g->resources[i]->name);
-        sink_kv_str(s, "text", g->resources[i]->obstacle);
+    const struct resource *r = view_obstructed_resource(g);
+
+    sink_str(s, "obstacle");
+    if (r == NULL) {
+        sink_nil(s);
         return;
     }
-    sink_str(s, "obstacle");
-    sink_nil(s);
+    sink_map(s, 2);
+    sink_kv_str(s, "resource", r->name);
+    sink_kv_str(s, "text", r->obstacle);
 }
 
 uint64_t view_cold_start_at_ms(const struct view *v, const struct group *g)

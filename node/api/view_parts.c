@@ -214,7 +214,7 @@ static bool is_about_failure(enum cause cause)
            cause == CAUSE_PROVIDER_FAILED;
 }
 
-static const struct resource *failed_resource(const struct group *g)
+const struct resource *view_failed_resource(const struct group *g)
 {
     for (unsigned i = 0; i < g->resource_count; i++)
         if (g->resources[i]->state == RESOURCE_FAILED)
@@ -225,7 +225,7 @@ static const struct resource *failed_resource(const struct group *g)
 const char *view_group_cause(const struct view *v, const struct group *g, const struct why *why,
                              const char *state, struct phrase *ret)
 {
-    const struct resource *r = resource_behind(g, why), *failed = failed_resource(g);
+    const struct resource *r = resource_behind(g, why), *failed = view_failed_resource(g);
 
     if (state != NULL && strcmp(state, "Failed") == 0 && is_about_failure(why->cause) &&
         failed != NULL && (r == NULL || r->state != RESOURCE_FAILED))

@@ -132,14 +132,12 @@ static void view_loop(const struct view *v, const struct node *n, struct sink *s
     view_gap("last_minute", loop_gap_recent(v->gap), s);
 }
 
-/* Write why this node refused the data folder of `n` when the daemon of `n` was started. Write it
- * only while the refusal may be the reason why `n` is down. */
-static void view_refused(const struct view *v, const struct node *n, struct sink *s)
+const char *view_node_refused(const struct view *v, const struct node *n)
 {
     uint64_t now_ms = cluster_now_ms(v->cluster);
     uint64_t down_ms = n->state == NODE_DOWN && n->since_ms < now_ms ? now_ms - n->since_ms : 0;
 
-    sink_kv_str(s, "refused", v->marks != NULL ? marks_refusal(v->marks, n->id, down_ms) : NULL);
+    return v->marks != NULL ? marks_refusal(v->marks, n->id, down_ms) : NULL;
 }
 
 static void view_expiry(uint64_t until_ms, struct sink *s)
@@ -212,7 +210,7 @@ void view_node(const struct view *v, const struct node *n, struct sink *s)
     sink_kv_uint(s, "groups_isolated", isolated);
     sink_kv_uint(s, "groups_in_turn", in_turn);
     view_lease(v, n, s);
-    view_refused(v, n, s);
+    sink_kv_str(s, "refused", view_node_refused(v, n));
     view_node_types(v, n, s);
     view_interfaces(v, n->interfaces, n->interface_count, s);
     view_node_policy(v, n, s);
@@ -291,21 +289,28 @@ static void view_refused_by(const struct view *v, struct sink *s)
     }
 }
 
-/* Show whether the cluster is secured. If it is open, show where other machines reach this node. */
-static void view_security(const struct view *v, struct sink *s)
+/* A node that was started without a quorum has no state yet, but its keyring knows. */
+static bool is_secured(const struct view *v)
 {
-    /* A node that was started without a quorum has no state yet, but its keyring knows. */
-    bool secured =
-        cluster_is_secured(v->cluster) || (v->keyring != NULL && keyring_is_secured(v->keyring));
+    return cluster_is_secured(v->cluster) || (v->keyring != NULL && keyring_is_secured(v->keyring));
+}
+
+const char *view_open_at(const struct view *v, char *text, size_t size)
+{
     const struct address *listen = v->config != NULL ? &v->config->listen : NULL;
     bool reachable = listen != NULL && listen->port != 0 && !address_is_loopback(listen);
+
+    return reachable && !is_secured(v) ? address_format(listen, text, size) : NULL;
+}
+
+static void view_security(const struct view *v, struct sink *s)
+{
     uint64_t until_ms = v->keyring != NULL ? tls_own_until_ms(keyring_own(v->keyring)) : 0;
     char text[300];
 
-    sink_kv_bool(s, "secured", secured);
+    sink_kv_bool(s, "secured", is_secured(v));
     view_expiry(until_ms, s);
-    sink_kv_str(s, "open_at",
-                !secured && reachable ? address_format(listen, text, sizeof text) : NULL);
+    sink_kv_str(s, "open_at", view_open_at(v, text, sizeof text));
 }
 
 void view_status(const struct view *v, struct sink *s)

@@ -1,6 +1,6 @@
 /* Shared by the files of the views only: views.c (nodes, status), view_type.c, view_group.c (groups
  * and operations), view_resource.c, view_event.c, view_copy.c, view_fence.c, view_network.c,
- * view_parts.c (what they have in common). */
+ * view_attention.c, attention_group.c, view_parts.c (what they have in common). */
 #ifndef HOLDFAST_NODE_API_VIEWS_PRIVATE_H
 #define HOLDFAST_NODE_API_VIEWS_PRIVATE_H
 
@@ -65,6 +65,18 @@ bool view_group_recovers(const struct view *v, const struct group *g);
 uint64_t view_cold_start_at_ms(const struct view *v, const struct group *g);
 /* Write one pair, "copy": how old this node's copy is, and what this node runs. */
 void view_copy(const struct view *v, struct sink *s);
+/* Get the wall-clock time at which the last applied entry came. 0 until this process applies one:
+ * the state is empty or that of an old snapshot. */
+uint64_t view_copy_as_of_ms(const struct view *v);
+bool view_copy_has_data(const struct view *v);
+/* Get where other machines reach this node, in `text`, if the cluster is open; else NULL. */
+const char *view_open_at(const struct view *v, char *text, size_t size);
+/* Get why this node refused the data folder of `n` when the daemon of `n` was started. NULL unless
+ * the refusal may be the reason why `n` is down. */
+const char *view_node_refused(const struct view *v, const struct node *n);
+/* Get the first resource of `g` that is Failed, or whose end waits for something; NULL: none. */
+const struct resource *view_failed_resource(const struct group *g);
+const struct resource *view_obstructed_resource(const struct group *g);
 /* Write one pair, "interfaces". */
 void view_interfaces(const struct view *v, struct net_interface *const *interfaces, unsigned count,
                      struct sink *s);

@@ -8,6 +8,7 @@ from .family import Changed, Family, Instructions, Kind, Read, Texts
 
 KINDS = {
     "cluster.status": Kind.READS,
+    "cluster.attention": Kind.READS,
     "cluster.time": Kind.READS,
     "cluster.get": Kind.READS,
     "cluster.set": Kind.COMMAND,
@@ -586,6 +587,9 @@ class UserCalls(Family[Read, Changed]):
 class ClusterCalls(Family[Read, Changed]):
     def status(self, *, stale: bool | None = None) -> Read:
         return self._read("cluster.status", {"stale": stale})
+
+    def attention(self, *, stale: bool | None = None) -> Read:
+        return self._read("cluster.attention", {"stale": stale})
 
     def time(self, *, stale: bool | None = None) -> Read:
         return self._read("cluster.time", {"stale": stale})

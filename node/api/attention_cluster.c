@@ -1,0 +1,139 @@
+/* What needs care in the cluster as a whole: its quorum, its votes, its settings. */
+#include "node/api/attention_private.h"
+
+static bool is_refused(const struct attention_facts *facts)
+{
+    for (unsigned i = 0; i < facts->member_count; i++)
+        if (facts->members[i].refuses != NULL)
+            return true;
+    return false;
+}
+
+static void find_no_quorum(const struct finder *f)
+{
+    const struct attention_facts *facts = f->facts;
+    struct attention_item *item = attention_add(f, ATTENTION_NO_QUORUM, NULL);
+
+    item->since_ms = facts->as_of_ms;
+    if (facts->as_of_ms != 0) {
+        item->text = "no quorum: nothing can be changed until a majority is up";
+        item->does = "ends the services of each node without a majority, and starts them again "
+                     "when there is one";
+    } else if (facts->has_data) {
+        item->text = "no quorum yet: the cluster's data is here, and nothing is lost; this node "
+                     "goes on when enough of the others are up";
+    } else {
+        item->text = "no quorum yet: this node has no data so far, and waits for the others";
+    }
+    /* A member that refuses this node runs and is reached: its item has the remedy. The advice to
+     * give up data comes last, since the others may be about to start. */
+    if (!is_refused(facts))
+        item->advice = "start holdfastd on the others; if it runs there, mend the network between "
+                       "the nodes; only if too many are gone for good, see `holdfast cluster "
+                       "recover --help`";
+}
+
+struct votes {
+    unsigned nodes;  /* In the state. */
+    unsigned voters; /* Also those that the state does not know. */
+    unsigned up;
+    struct attention_names known; /* The voters in the state. */
+    uint64_t lost_ms;             /* When the last voter went down. */
+};
+
+static struct votes count_votes(const struct attention_facts *facts)
+{
+    struct votes v = {0};
+
+    for (unsigned i = 0; i < facts->member_count; i++) {
+        const struct member_facts *m = &facts->members[i];
+        const struct node *n = cluster_node(facts->cluster, m->id);
+
+        v.nodes += n != NULL;
+        v.voters += m->votes;
+        if (n == NULL || !m->votes)
+            continue;
+        attention_names_add(&v.known, n->name);
+        if (n->state != NODE_DOWN)
+            v.up++;
+        else if (n->since_ms > v.lost_ms)
+            v.lost_ms = n->since_ms;
+    }
+    return v;
+}
+
+/* Tell if the loss of one more voter would stop the cluster. */
+static void find_no_reserve(const struct finder *f)
+{
+    const struct votes v = count_votes(f->facts);
+    const char *const *names = v.known.first;
+    const char *text;
+    const char *advice = v.nodes == 2 ? "add a third node, or a witness: `holdfast node invite "
+                                        "NAME`, then `holdfast node join` there"
+                                      : "the others vote once they are up and have caught up, two "
+                                        "at a time";
+
+    if (v.nodes == 1 && v.up == 1) {
+        text = arena_printf(f->a, "%s is the only node: if it is lost, everything stops", names[0]);
+        advice = "add two more: `holdfast node invite NAME`, then `holdfast node join` there";
+    } else if (v.voters == 1 && v.up == 1) {
+        text = arena_printf(f->a, "only %s votes: if it is lost, everything stops", names[0]);
+    } else if (v.voters == 2 && v.up == 2) {
+        text = arena_printf(f->a, "%s and %s vote: if either is lost, everything stops", names[0],
+                            names[1]);
+    } else if (v.up == v.voters / 2 + 1) {
+        text = arena_printf(f->a, "%u of %u voters are up: one more lost and the quorum is lost",
+                            v.up, v.voters);
+        advice = v.voters > v.known.count
+                     ? "start holdfastd on all nodes of `peers`; some that vote have never been "
+                       "up, and `holdfast node evict NAME` gives one up"
+                     : "bring those back that are Down";
+    } else {
+        return;
+    }
+    struct attention_item *item = attention_add(f, ATTENTION_NO_RESERVE, NULL);
+    item->since_ms = v.lost_ms;
+    item->text = text;
+    item->advice = advice;
+}
+
+/* Tell if an upgrade lacks only its last step, the new functional level. */
+static void find_level(const struct finder *f)
+{
+    uint32_t level = cluster_level(f->facts->cluster);
+    uint32_t possible = cluster_level_possible(f->facts->cluster);
+
+    if (possible <= level)
+        return;
+    struct attention_item *item = attention_add(f, ATTENTION_LEVEL, NULL);
+    item->text = arena_printf(f->a, "functional level %u: all nodes know %u", level, possible);
+    item->advice = "once none is to go back to an older version: `holdfast cluster update-level`";
+}
+
+static void find_open(const struct finder *f)
+{
+    if (f->facts->open_at == NULL)
+        return;
+    struct attention_item *item = attention_add(f, ATTENTION_OPEN, NULL);
+    item->text =
+        arena_printf(f->a, "the cluster is open: whoever reaches %s may run commands as root",
+                     f->facts->open_at);
+    item->advice = "`holdfast cluster secure --check`";
+}
+
+void attention_of_cluster(const struct finder *f)
+{
+    const struct attention_facts *facts = f->facts;
+
+    if (facts->quorum)
+        find_no_reserve(f);
+    else
+        find_no_quorum(f);
+    if (facts->read_only != NULL)
+        attention_add(f, ATTENTION_READ_ONLY, NULL)->text =
+            arena_printf(f->a, "nothing can be changed: %s", facts->read_only);
+    if (facts->copies_differ != NULL)
+        attention_add(f, ATTENTION_COPIES_DIFFER, NULL)->text = facts->copies_differ;
+    find_open(f);
+    find_level(f);
+}

@@ -1,0 +1,137 @@
+/* Makes few items of many groups. Groups with the same cause are folded into one item, and no text
+ * is made for a group that gets none.
+ *
+ * Failures of two groups are usually two matters, however alike. Of such kinds the oldest few
+ * groups get an item each, and only the rest is folded. A newer group never displaces an older one,
+ * so a group's item does not end because others fail. */
+#include <stdlib.h>
+
+#include "base/memory.h"
+#include "node/api/attention_private.h"
+#include "node/api/views.h"
+
+/* All that one rule has found. */
+struct tally {
+    struct finding own[ATTENTION_OWN_MAX]; /* The oldest first. */
+    unsigned own_count;
+    struct fold *folds; /* Owned; one for each cause. */
+    unsigned fold_count;
+};
+
+static bool is_older(const struct finding *a, const struct finding *b)
+{
+    return a->since_ms != b->since_ms ? a->since_ms < b->since_ms : a->group->id < b->group->id;
+}
+
+static void fold_add(struct fold *fold, const struct finding *found)
+{
+    if (fold->names.count == 0 || is_older(found, &fold->oldest))
+        fold->oldest = *found;
+    if (found->until_ms > fold->until_ms)
+        fold->until_ms = found->until_ms;
+    attention_names_add(&fold->names, found->group->name);
+}
+
+static void tally_fold(struct tally *t, const struct finding *found)
+{
+    unsigned i = 0;
+
+    while (i < t->fold_count && t->folds[i].oldest.cause != found->cause)
+        i++;
+    if (i == t->fold_count) {
+        t->folds = xrealloc(t->folds, ++t->fold_count * sizeof *t->folds);
+        t->folds[i] = (struct fold){0};
+    }
+    fold_add(&t->folds[i], found);
+}
+
+/* Put `found` among the oldest. If there is no room, the newest is folded. */
+static void tally_rank(struct tally *t, struct finding found)
+{
+    for (unsigned i = 0; i < t->own_count; i++) {
+        if (is_older(&found, &t->own[i])) {
+            struct finding newer = t->own[i];
+
+            t->own[i] = found;
+            found = newer;
+        }
+    }
+    if (t->own_count < ATTENTION_OWN_MAX)
+        t->own[t->own_count++] = found;
+    else
+        tally_fold(t, &found);
+}
+
+static void fill_item(const struct finder *f, const struct group_rule *rule,
+                      const struct fold *fold, struct attention_item *item)
+{
+    item->names = fold->names;
+    item->since_ms = fold->oldest.since_ms;
+    item->until_ms = fold->until_ms;
+    rule->describe(f, fold, item);
+}
+
+static void add_items(const struct finder *f, const struct group_rule *rule, const struct tally *t)
+{
+    for (unsigned i = 0; i < t->own_count; i++) {
+        const struct group *g = t->own[i].group;
+        struct fold alone = {0};
+
+        fold_add(&alone, &t->own[i]);
+        fill_item(f, rule, &alone, attention_add_for(f, rule->kind, g->id, g->name));
+    }
+    for (unsigned i = 0; i < t->fold_count; i++) {
+        uint32_t cause = t->folds[i].oldest.cause;
+        const char *subject = rule->folds == BY_OWNER ? arena_printf(f->a, "node-%u", cause)
+                                                      : cause_name((enum cause)cause);
+
+        fill_item(f, rule, &t->folds[i], attention_add(f, rule->kind, subject));
+    }
+}
+
+static void add_maintenance(const struct finder *f, const struct attention_names *names)
+{
+    struct attention_item *item = attention_add(f, ATTENTION_MAINTENANCE, NULL);
+
+    item->names = *names;
+    item->text = arena_printf(f->a, "in maintenance, failures are not acted upon: %s",
+                              attention_names_text(f, names));
+    item->advice = arena_printf(f->a, "`holdfast resource maintenance %s off`",
+                                names->count == 1 ? names->first[0] : "NAME");
+}
+
+static void tally_group(const struct view *v, const struct group *g, struct tally *tallies)
+{
+    for (unsigned i = 0; i < attention_group_rule_count; i++) {
+        const struct group_rule *rule = &attention_group_rules[i];
+        struct finding found = {.group = g, .cause = g->owner};
+
+        if (!rule->applies(v, &found))
+            continue;
+        if (rule->own_items)
+            tally_rank(&tallies[i], found);
+        else
+            tally_fold(&tallies[i], &found);
+    }
+}
+
+void attention_of_groups(const struct finder *f)
+{
+    const struct view v = {.cluster = f->facts->cluster};
+    struct tally *tallies = arena_alloc(f->a, attention_group_rule_count * sizeof *tallies);
+    struct attention_names in_maintenance = {0};
+    const struct group *g = NULL;
+
+    while ((g = cluster_next_group(v.cluster, g)) != NULL) {
+        tally_group(&v, g, tallies);
+        for (unsigned i = 0; i < g->resource_count; i++)
+            if (g->resources[i]->maintenance)
+                attention_names_add(&in_maintenance, g->resources[i]->name);
+    }
+    for (unsigned i = 0; i < attention_group_rule_count; i++) {
+        add_items(f, &attention_group_rules[i], &tallies[i]);
+        free(tallies[i].folds);
+    }
+    if (in_maintenance.count > 0)
+        add_maintenance(f, &in_maintenance);
+}

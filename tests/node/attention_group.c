@@ -1,0 +1,180 @@
+/* What needs care in groups, and how many groups become few items. */
+#include <criterion/criterion.h>
+#include <stdio.h>
+
+#include "tests/node/attention_stage.h"
+
+static struct care t;
+
+static void setup(void)
+{
+    care_setup(&t);
+}
+
+static void teardown(void)
+{
+    care_teardown(&t);
+}
+
+TestSuite(attention_group, .init = setup, .fini = teardown);
+
+/* Get the key of the group's own item. It is valid until the next call. */
+static const char *key_of(const char *kind, const char *group)
+{
+    static char key[100];
+
+    snprintf(key, sizeof key, "%s:%llu", kind,
+             (unsigned long long)cluster_group_by_name(t.cluster, group)->id);
+    return key;
+}
+
+static const char *numbered(unsigned number)
+{
+    static char name[20];
+
+    snprintf(name, sizeof name, "g%u", number);
+    return name;
+}
+
+static void order(enum command_kind kind, const char *name)
+{
+    care_apply(&t, &(struct command){.kind = kind, .name = name});
+}
+
+Test(attention_group, a_group_that_is_as_wanted_needs_nothing)
+{
+    care_group(&t, "on", NULL, 0);
+    care_group(&t, "off", NULL, 0);
+    order(COMMAND_GROUP_OFFLINE, "off");
+    care_report(&t, "off", REPORT_OFFLINE, NULL);
+    care_expect_keys(&t, "");
+}
+
+Test(attention_group, a_failed_group_says_when_it_is_tried_again)
+{
+    const struct attention_item *item;
+
+    care_group(&t, "db", "RestartDelay", 9000);
+    care_report(&t, "db", REPORT_FAILED, NULL);
+    t.facts.now_ms += 2000;
+    item = care_expect(&t, key_of("group-failed", "db"),
+                       "group db has been Failed for 2.0 s and should be Online");
+    cr_expect_str_eq(item->does, "starts resource db again in 7.0 s");
+    cr_expect_str_eq(item->advice, "`holdfast why db`");
+    cr_expect_eq(item->since_ms, t.facts.now_ms - 2000);
+}
+
+Test(attention_group, later_failures_are_folded_and_displace_no_item)
+{
+    const unsigned count = ATTENTION_OWN_MAX + 7;
+
+    for (unsigned i = 0; i < count; i++)
+        care_group(&t, numbered(i), "RestartAction", 0);
+    for (unsigned failed = 1; failed <= count; failed++) { /* The last group fails first. */
+        t.facts.now_ms += 1000;
+        care_report(&t, numbered(count - failed), REPORT_FAILED, NULL);
+        for (unsigned i = 1; i <= failed; i++)
+            cr_expect_eq(care_find(&t, key_of("group-failed", numbered(count - i))) != NULL,
+                         i <= ATTENTION_OWN_MAX);
+    }
+    const struct attention_item *rest =
+        care_expect(&t, "group-failed:restart-action-none",
+                    "groups g0, g1, g2, g3, g4 and 2 more have been Failed for up to 6.0 s");
+    cr_expect_eq(rest->names.count, 7u);
+    cr_expect_eq(t.found.count, ATTENTION_OWN_MAX + 1u);
+}
+
+Test(attention_group, groups_without_a_node_are_one_item)
+{
+    care_group(&t, "db", NULL, 0);
+    care_group(&t, "web", NULL, 0);
+    order(COMMAND_NODE_PAUSE, "b");
+    order(COMMAND_NODE_PAUSE, "c");
+    care_node_lost(&t, A);
+    care_expect(&t, "group-offline:waits-for-node", "groups db, web have been Offline for up");
+}
+
+Test(attention_group, groups_that_wait_for_a_budget_are_one_item)
+{
+    care_group(&t, "db", "TerminateBudget", 5000);
+    care_group(&t, "vm", "TerminateBudget", 60000);
+    care_node_lost(&t, A);
+    care_expect_keys(&t, "node-down:1 no-reserve group-ending:node-1");
+    cr_expect_geq(
+        care_expect(&t, "group-ending:node-1", "groups db, vm may still run on a")->until_ms,
+        t.facts.now_ms + 60000);
+}
+
+Test(attention_group, a_group_that_may_still_run_is_not_called_offline)
+{
+    const struct property required = {
+        .name = (char *)"FencingRequired", .type = PROPERTY_DWORD, .dword = 1};
+
+    care_group(&t, "db", NULL, 0);
+    care_apply(&t, &(struct command){.kind = COMMAND_NODE_SET,
+                                     .name = "a",
+                                     .settings.properties = {&required, 1}});
+    care_node_lost(&t, A);
+    care_expect(&t, "group-unfenced:node-1", "group db may still run on a, which is down");
+    for (unsigned i = 0; i < t.found.count; i++)
+        cr_expect_neq(t.found.items[i].kind, ATTENTION_GROUP_OFFLINE);
+}
+
+Test(attention_group, a_resource_cannot_end)
+{
+    care_group(&t, "db", NULL, 0);
+    order(COMMAND_GROUP_OFFLINE, "db");
+    care_report(&t, "db", REPORT_OBSTACLE, "/srv is busy");
+    care_expect(&t, key_of("group-obstacle", "db"),
+                "resource db of group db is being ended on a, and /srv is busy");
+}
+
+Test(attention_group, the_next_failure_is_the_last)
+{
+    care_group(&t, "db", "RestartThreshold", 0);
+    for (unsigned i = 0; i < 2; i++) {
+        care_expect_keys(&t, "");
+        care_report(&t, "db", REPORT_FAILED, NULL);
+        care_report(&t, "db", REPORT_ONLINE, NULL);
+    }
+    t.facts.now_ms += 3600000;
+    care_expect(&t, key_of("failovers-used-up", "db"),
+                "group db has had 2 failovers within 60 min, as many as FailoverThreshold allows: "
+                "if it fails again within 5 h and");
+}
+
+Test(attention_group, a_queued_operation_says_what_it_waits_for)
+{
+    care_group(&t, "db", NULL, 0);
+    care_report(&t, "db", REPORT_LOCKED, NULL);
+    care_apply(&t, &(struct command){.kind = COMMAND_GROUP_MOVE,
+                                     .name = "db",
+                                     .operate.flags = GROUP_MOVE_QUEUE_ENABLED});
+    care_expect(&t, "group-queued:waits-for-lock",
+                "group db: its operation is queued: it waits until a resource is unlocked");
+}
+
+Test(attention_group, resources_in_maintenance_are_one_item)
+{
+    struct command begin = {.kind = COMMAND_RESOURCE_MAINTENANCE, .maintenance.on = 1};
+
+    care_group(&t, begin.name = "db", NULL, 0);
+    care_apply(&t, &begin);
+    cr_expect_str_eq(care_expect(&t, "maintenance", "not acted upon: db")->advice,
+                     "`holdfast resource maintenance db off`");
+    care_group(&t, begin.name = "web", NULL, 0);
+    care_apply(&t, &begin);
+    care_expect(&t, "maintenance", "not acted upon: db, web");
+}
+
+Test(attention_group, as_many_failed_groups_as_there_can_be_take_little_room)
+{
+    for (unsigned i = 0; i < GROUPS_MAX; i++) {
+        care_group(&t, numbered(i), "RestartAction", 0);
+        care_report(&t, numbered(i), REPORT_FAILED, NULL);
+    }
+    cr_expect_eq(care_expect(&t, "group-failed:restart-action-none", " more have")->names.count,
+                 GROUPS_MAX - ATTENTION_OWN_MAX);
+    cr_expect_eq(t.found.count, ATTENTION_OWN_MAX + 1u);
+    cr_expect_lt(t.found.arena.bytes, 20000u, "%zu", t.found.arena.bytes);
+}
