@@ -172,25 +172,7 @@ const char *copy_services(struct arena *a, const struct value *copy);
 /* Print age and services, a line each, if the copy is old. */
 void copy_tell(const struct cli *cli, struct arena *a, const struct value *copy, FILE *to);
 
-/* ---------------------------------------------------------------- warnings */
-
-struct warning {
-    enum style style;   /* STYLE_BAD: urgent. */
-    const char *text;   /* One line. */
-    const char *remedy; /* NULL: the text has it. */
-};
-struct warnings {
-    struct warning *items; /* Owned; the texts are in the arena. */
-    unsigned count, size;
-};
-
-/* Find everything that needs attention in `status`, the answer to cluster.status. `survey`, the
- * answer to cluster.survey, tells which members are missing, and may be NULL. */
-void warnings_find(struct warnings *w, struct arena *a, const struct value *status,
-                   const struct value *survey);
-void warnings_release(struct warnings *w);
-void warnings_print(const struct warnings *w, const struct cli *cli, struct arena *a);
-json_t *warnings_json(const struct warnings *w);
+/* ------------------------------------------------------------------ status */
 
 /* Returns whether the node's log waits for its disk. False if its version is too old to tell. */
 bool node_log_waits(const struct value *node);

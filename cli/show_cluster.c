@@ -3,6 +3,7 @@
 #include "base/clock.h"
 #include "cli/call.h"
 #include "cli/output.h"
+#include "cli/warnings.h"
 
 /* ----------------------------------------------------------------- tables */
 
@@ -173,23 +174,6 @@ static void status_print(struct cli *cli, const struct value *status,
     show_group_table(cli, a, value_get_array(status, "groups"));
 }
 
-/* Ask which voters are missing. NULL if the node does not tell: users who may only read are
- * refused. The answer takes a second or two, because the node asks the others; so do not ask with
- * --json, which programs use often. */
-static const struct value *survey_lost(struct cli *cli, const struct value *status)
-{
-    enum { PATIENCE_MS = 4000 };
-    unsigned timeout_ms = cli->timeout_ms;
-    const struct value *survey;
-
-    if (!status_quorum_is_lost(status) || cli_has(cli, OPTION_JSON))
-        return NULL;
-    cli->timeout_ms = PATIENCE_MS;
-    survey = cli_read_quietly(cli, "cluster.survey", NULL);
-    cli->timeout_ms = timeout_ms;
-    return survey;
-}
-
 int run_cluster_status(struct cli *cli)
 {
     const struct value *status;
@@ -199,7 +183,7 @@ int run_cluster_status(struct cli *cli)
     if (exit != CLI_DONE)
         return exit;
     cli_tell_silent(cli);
-    warnings_find(&warnings, &cli->arena, status, survey_lost(cli, status));
+    warnings_read(&warnings, cli, status);
     if (cli_has(cli, OPTION_JSON))
         status_print_json(cli, status, &warnings);
     else

@@ -74,18 +74,9 @@ Test(access, check_tells_who_would_be_refused_and_for_how_long_it_has_watched)
     SAYS(check, "are now refused", "cluster", "secure");
 }
 
-Test(access, status_warns_of_an_open_cluster_that_others_reach)
+Test(access, status_says_that_the_cluster_is_secured)
 {
-    SAYS("{\"secured\":false,\"open_at\":\"0.0.0.0:7400\"}",
-         "! the cluster is open: whoever reaches 0.0.0.0:7400", "cluster", "status");
     SAYS("{\"secured\":true,\"quorum\":true}", "quorum yes, secured\n", "cluster", "status");
-}
-
-Test(access, status_does_not_advise_to_resume_a_node_that_stops)
-{
-    SAYS("{\"quorum\":true,\"nodes\":[{\"name\":\"n1\",\"state\":\"Up\",\"leaving\":true,"
-         "\"drain\":\"in-progress\"}]}",
-         "! node n1 is stopping, and hands its groups over\n", "cluster", "status");
 }
 
 Test(access, whoami_does_not_guess_rights)

@@ -759,33 +759,6 @@ Test(policy, settings_that_are_not_in_force_are_told)
                true);
 }
 
-static void expect_status(const char *nodes, const char *text)
-{
-    char json[1000];
-    struct fake *f;
-    struct run r;
-
-    snprintf(json, sizeof json, "{\"name\":\"c\",\"quorum\":true,\"nodes\":[%s],\"groups\":[]}",
-             nodes);
-    f = fake_start(tell_answer, json);
-    r = RUN(f, "cluster", "status");
-    cr_expect_not_null(strstr(r.out, text), "%s\n%s", text, r.out);
-    cr_expect_null(strstr(r.out, "start holdfastd there"), "%s", r.out);
-    run_release(&r);
-    fake_stop(f);
-}
-
-/* Its daemon runs, or must not be started. */
-Test(policy, status_says_of_a_node_that_is_down_what_the_node_says_itself)
-{
-    expect_status(
-        "{\"name\":\"n2\",\"state\":\"Down\",\"disk\":\"x\",\"trouble\":\"its log waits for "
-        "its disk: /data is full\"}",
-        ": its log waits for its disk: /data is full\n");
-    expect_status("{\"name\":\"n2\",\"state\":\"Down\",\"disk\":\"\"}",
-                  "! node n2 is to come back with an empty folder: `holdfast node join --replace");
-}
-
 Test(policy, a_node_that_is_back_is_not_waited_for_to_say_why)
 {
     char down[] = "{\"kind\":\"node\",\"node\":{\"name\":\"n1\",\"state\":\"Down\",\"lapse\":"

@@ -75,96 +75,13 @@ Test(show, a_group_lists_its_resources_in_order_of_start)
     fake_stop(f);
 }
 
-Test(show, the_status_warns_of_what_needs_care)
+Test(show, the_status_says_whose_view_it_is)
 {
     struct fake *f = fake_start(NULL, NULL);
     struct run r = RUN(f, "cluster", "status");
 
     cr_expect(strstr(r.out, "cluster demo, as node n1 sees it at index 50\n"), "%s", r.out);
     cr_expect(strstr(r.out, "leader n2, term 4, quorum yes\n"), "%s", r.out);
-    cr_expect(strstr(r.out, "! node n3 has been Down for "), "%s", r.out);
-    cr_expect(strstr(r.out, "! 2 of 3 voters are up: one more lost and the quorum is lost: "), "%s",
-              r.out);
-    cr_expect_null(strstr(r.out, "! group"), "a group that is to be offline is no worry");
-    run_release(&r);
-    fake_stop(f);
-}
-
-Test(show, the_status_counts_voters_that_have_never_been_up)
-{
-    struct fake *f = fake_start(
-        answer_json, (void *)(uintptr_t) "{\"name\":\"c\",\"quorum\":true,\"voters\":5,"
-                                         "\"voters_up\":3,\"nodes\":["
-                                         "{\"name\":\"n1\",\"state\":\"Up\",\"role\":\"voter\"},"
-                                         "{\"name\":\"n2\",\"state\":\"Up\",\"role\":\"voter\"},"
-                                         "{\"name\":\"n3\",\"state\":\"Up\",\"role\":\"voter\"}]}");
-    struct run r = RUN(f, "cluster", "status");
-
-    cr_expect(strstr(r.out, "! 3 of 5 voters are up: one more lost and the quorum is lost: start "),
-              "%s", r.out);
-    run_release(&r);
-    fake_stop(f);
-}
-
-Test(show, the_status_warns_of_a_lost_quorum_and_of_groups)
-{
-    struct fake *f = fake_start(
-        answer_json,
-        (void *)(uintptr_t) "{\"name\":\"c\",\"quorum\":false,\"leader\":null,"
-                            "\"maintenance\":[\"db\",\"web\"],"
-                            "\"nodes\":[{\"name\":\"n1\",\"state\":\"Up\",\"role\":\"stand-by\","
-                            "\"exposed\":\"for a test\"},"
-                            "{\"name\":\"n2\",\"state\":\"Paused\",\"role\":\"voter\","
-                            "\"aio_wanting\":\"allow more\"}],"
-                            "\"groups\":[{\"name\":\"a\",\"state\":\"Failed\",\"persistent\":true},"
-                            "{\"name\":\"b\",\"state\":\"Offline\",\"persistent\":\"Online\"},"
-                            "{\"name\":\"c\",\"state\":\"Offline\",\"persistent\":\"Offline\"}]}");
-    struct run r = RUN(f, "cluster", "status");
-
-    cr_expect(strstr(r.out, "leader none, term -, quorum no\n"), "%s", r.out);
-    cr_expect(strstr(r.out, "! no quorum: "), "%s", r.out);
-    cr_expect(strstr(r.out, "! group a has been Failed and should be Online: `holdfast why a`\n"),
-              "%s", r.out);
-    cr_expect(strstr(r.out, "! group b has been Offline and should be Online: "), "%s", r.out);
-    cr_expect_null(strstr(r.out, "! group c"), "%s", r.out);
-    cr_expect_null(strstr(r.out, "! only n2 votes"), "it is lost: %s", r.out);
-    cr_expect(strstr(r.out, "! node n2 is paused, and takes no groups: "), "%s", r.out);
-    cr_expect(strstr(r.out, "! node n2: allow more\n"), "%s", r.out);
-    cr_expect(strstr(r.out, "! services run on if all of Holdfast is killed on n1: `holdfast why "
-                            "n1` tells the reason and the remedy\n"),
-              "%s", r.out);
-    cr_expect(strstr(r.out, "! in maintenance, failures are not acted upon: db, web: `holdfast "
-                            "resource maintenance NAME off`\n"),
-              "%s", r.out);
-    run_release(&r);
-    fake_stop(f);
-}
-
-Test(show, the_status_warns_before_a_node_is_in_quarantine)
-{
-    struct fake *f = fake_start(
-        answer_json, (void *)(uintptr_t) "{\"name\":\"c\",\"quorum\":true,\"leader\":\"n1\","
-                                         "\"groups\":[],\"nodes\":["
-                                         "{\"name\":\"n1\",\"state\":\"Up\",\"departures\":2,"
-                                         "\"departures_left\":1},"
-                                         "{\"name\":\"n2\",\"state\":\"Down\",\"departures\":3,"
-                                         "\"departures_left\":0},"
-                                         "{\"name\":\"n3\",\"state\":\"Up\",\"departures\":1,"
-                                         "\"departures_left\":2},"
-                                         "{\"name\":\"n4\",\"state\":\"Up\",\"departures\":9,"
-                                         "\"departures_left\":null}]}");
-    struct run r = RUN(f, "cluster", "status");
-
-    cr_expect(strstr(r.out,
-                     "! node n1 was lost without notice 2 times within an hour: after the next "
-                     "time it is in quarantine, and takes no groups for a while: "),
-              "%s", r.out);
-    cr_expect(strstr(r.out,
-                     "! node n2 was lost without notice 3 times within an hour: when it comes up "
-                     "again it is in quarantine"),
-              "%s", r.out);
-    cr_expect_null(strstr(r.out, "! node n3"), "%s", r.out);
-    cr_expect_null(strstr(r.out, "! node n4"), "%s", r.out);
     run_release(&r);
     fake_stop(f);
 }
@@ -176,9 +93,7 @@ static void used_up_answer(const struct fake_request *request, struct fake_answe
     "{\"name\":\"web\",\"state\":\"Online\",\"owner\":\"n2\",\"persistent\":\"Online\"," \
     "\"failovers_used_up\":{\"count\":2,\"since_ms\":1700000000000,\"until_ms\":1700021600000}}"
     (void)data;
-    answer->json = strcmp(request->method, "cluster.status") == 0
-                       ? "{\"name\":\"c\",\"quorum\":true,\"nodes\":[],\"groups\":[" USED_UP "]}"
-                   : strcmp(request->method, "why.get") == 0
+    answer->json = strcmp(request->method, "why.get") == 0
                        ? "{\"kind\":\"group\",\"now_ms\":1700000060000,\"group\":" USED_UP "}"
                        : USED_UP;
 #undef USED_UP
@@ -186,8 +101,7 @@ static void used_up_answer(const struct fake_request *request, struct fake_answe
 
 Test(show, a_running_group_warns_that_its_next_failure_is_the_last)
 {
-    static const char *const shown[][4] = {
-        {"cluster", "status"}, {"group", "show", "web"}, {"why", "web"}};
+    static const char *const shown[][4] = {{"group", "show", "web"}, {"why", "web"}};
     struct fake *f = fake_start(used_up_answer, NULL);
 
     for (size_t i = 0; i < sizeof shown / sizeof shown[0]; i++) {
@@ -196,104 +110,22 @@ Test(show, a_running_group_warns_that_its_next_failure_is_the_last)
         cr_expect(strstr(r.out, ", as many as FailoverThreshold allows: if it fails again before "
                                 "2023-11-1"),
                   "%s", r.out);
-        cr_expect(strstr(r.out, "`holdfast group online web`") || i == 1, "%s", r.out);
+        cr_expect(strstr(r.out, "`holdfast group online web`") || i == 0, "%s", r.out);
         run_release(&r);
     }
     fake_stop(f);
 }
 
-static void refused_answer(const struct fake_request *request, struct fake_answer *answer,
-                           void *data)
+Test(show, why_tells_that_a_start_was_refused)
 {
-#define REFUSED                                               \
-    "{\"name\":\"n3\",\"state\":\"Down\",\"role\":\"voter\"," \
-    "\"refused\":\"it is old: run `holdfast node join --replace`\"}"
-    (void)data;
-    answer->json = strcmp(request->method, "why.get") == 0
-                       ? "{\"kind\":\"node\",\"now_ms\":1700000060000,\"node\":" REFUSED "}"
-                       : "{\"name\":\"c\",\"quorum\":true,\"groups\":[],\"nodes\":[" REFUSED
-                         ",{\"name\":\"n2\",\"state\":\"Down\",\"deviant\":true}]}";
-#undef REFUSED
-}
+    struct fake *f = fake_start(
+        answer_json,
+        (void *)(uintptr_t) "{\"kind\":\"node\",\"now_ms\":1700000060000,\"node\":"
+                            "{\"name\":\"n3\",\"state\":\"Down\",\"refused\":\"it is old\"}}");
+    struct run r = RUN(f, "why", "n3");
 
-Test(show, a_node_whose_data_is_refused_is_not_to_be_started_again)
-{
-    struct fake *f = fake_start(refused_answer, NULL);
-    struct run r = RUN(f, "cluster", "status");
-
-    cr_expect(strstr(r.out, "! node n3: a start on its data folder was refused: it is old: run "
-                            "`holdfast node join --replace`\n"),
-              "%s", r.out);
-    cr_expect(strstr(r.out, "! node n2 had another copy of the state"), "%s", r.out);
-    cr_expect_null(strstr(r.out, "start holdfastd"), "%s", r.out);
-    run_release(&r);
-    r = RUN(f, "why", "n3");
     cr_expect(strstr(r.out, "  Since then a start on its data folder was refused: it is old"), "%s",
               r.out);
-    run_release(&r);
-    fake_stop(f);
-}
-
-Test(show, the_status_warns_of_nodes_that_cannot_be_fenced_or_lost)
-{
-    struct fake *f = fake_start(
-        answer_json, (void *)(uintptr_t) "{\"name\":\"c\",\"quorum\":true,\"leader\":\"n1\","
-                                         "\"groups\":[],\"nodes\":["
-                                         "{\"name\":\"n1\",\"state\":\"Up\",\"role\":\"voter\","
-                                         "\"fencing_required\":true,\"fenceable\":false},"
-                                         "{\"name\":\"n2\",\"state\":\"Up\",\"role\":\"voter\","
-                                         "\"fencing_required\":true,\"fenceable\":true}]}");
-    struct run r = RUN(f, "cluster", "status");
-    json_t *j, *warnings, *first;
-
-    cr_expect(strstr(r.out, "! node n1 has no fence device"), "%s", r.out);
-    cr_expect_null(strstr(r.out, "! node n2"), "%s", r.out);
-    cr_expect(strstr(r.out, "! n1 and n2 vote: if either is lost, everything stops: "), "%s",
-              r.out);
-    run_release(&r);
-    r = RUN(f, "cluster", "status", "--json");
-    j = json_loads(r.out, 0, NULL);
-    warnings = json_object_get(j, "warnings");
-    cr_assert_eq(json_array_size(warnings), 2u, "%s", r.out);
-    first = json_array_get(warnings, 0);
-    cr_expect_str_eq(json_string_value(json_object_get(first, "remedy")),
-                     "`holdfast fence level n1 1 DEVICE`");
-    cr_expect(json_is_true(json_object_get(first, "urgent")));
-    json_decref(j);
-    run_release(&r);
-    fake_stop(f);
-}
-
-Test(show, a_lone_node_is_warned_of)
-{
-    struct fake *f = fake_start(
-        answer_json, (void *)(uintptr_t) "{\"name\":\"c\",\"quorum\":true,\"leader\":\"n1\","
-                                         "\"groups\":[],\"nodes\":["
-                                         "{\"name\":\"n1\",\"state\":\"Up\",\"role\":\"voter\"}]}");
-    struct run r = RUN(f, "cluster", "status");
-
-    cr_expect(strstr(r.out, "! n1 is the only node: if it is lost, everything stops: add two more"),
-              "%s", r.out);
-    run_release(&r);
-    fake_stop(f);
-}
-
-/* As just after `node join --replace`. */
-Test(show, a_node_that_is_about_to_vote_is_not_to_be_added)
-{
-    struct fake *f = fake_start(
-        answer_json, (void *)(uintptr_t) "{\"name\":\"c\",\"quorum\":true,\"leader\":\"n3\","
-                                         "\"groups\":[],\"nodes\":["
-                                         "{\"name\":\"n3\",\"state\":\"Up\",\"role\":\"voter\"},"
-                                         "{\"name\":\"n2\",\"state\":\"Up\",\"role\":\"voter\"},"
-                                         "{\"name\":\"n1\",\"state\":\"Up\",\"role\":"
-                                         "\"standby\"}]}");
-    struct run r = RUN(f, "cluster", "status");
-
-    cr_expect(strstr(r.out, "! n3 and n2 vote: if either is lost, everything stops: the others "
-                            "vote once they are up and have caught up, two at a time\n"),
-              "%s", r.out);
-    cr_expect_null(strstr(r.out, "add a third node"), "%s", r.out);
     run_release(&r);
     fake_stop(f);
 }
@@ -468,6 +300,7 @@ Test(show, a_node_tells_for_how_long_it_did_not_listen)
 #define LOST(copy)                                                                               \
     "{\"name\":\"c\",\"node\":\"n1\",\"quorum\":false,\"index\":50,\"copy\":{\"cluster\":\"c\"," \
     "\"node\":\"n1\",\"quorum\":false,\"has_data\":true," copy "},\"now_ms\":5,"                 \
+    "\"items\":[{\"kind\":\"no-quorum\",\"text\":\"no quorum\"}],"                               \
     "\"nodes\":[{\"name\":\"n2\",\"state\":\"Up\"}],\"kind\":\"group\",\"group\":{\"name\":"     \
     "\"web\","                                                                                   \
     "\"state\":\"Online\",\"owner\":\"n1\",\"persistent\":\"Online\",\"resources\":[]},"         \
@@ -513,13 +346,12 @@ Test(show, without_a_majority_nothing_stays_as_it_is)
     fake_stop(f);
 }
 
-Test(show, the_first_node_after_a_shutdown_says_that_nothing_is_lost)
+Test(show, the_first_node_after_a_shutdown_shows_no_tables)
 {
     struct fake *f = fake_start(answer_json, (void *)(uintptr_t)LOST("\"as_of_ms\":0"));
     struct run r = RUN(f, "cluster", "status", "--stale");
 
     cr_expect_eq(strncmp(r.out, "cluster c: node n1 waits for a quorum\n", 38), 0, "%s", r.out);
-    cr_expect(strstr(r.out, "the cluster's data is here, and nothing is lost"), "%s", r.out);
     cr_expect(strstr(r.out, "start holdfastd on n2 (h2:7400)"), "%s", r.out);
     cr_expect_null(strstr(r.out, "no groups yet"), "%s", r.out);
     cr_expect_null(strstr(r.out, "itself"), "%s", r.out);

@@ -133,7 +133,7 @@ def test_after_a_failover_the_log_of_the_node_before_is_named():
         done = c.cli("n2", "resource", "logs", "web-r", "--node", "n1")
         assert (done.stdout, done.stderr) == ("on n1\n", "")
         text = c.cli("n1", "cluster", "status").stdout
-        assert "! group web has had 1 failover since " in text, text
+        assert "! group web has had 1 failover within " in text, text
 
         # It fails again, now on n2, where it goes on: the failure on n1 is not the last one.
         c.cli("n1", "resource", "set", "web-r", "RestartThreshold=3")
