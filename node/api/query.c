@@ -30,6 +30,7 @@ struct query {
     uint64_t since;
     uint32_t limit;
     uint64_t id;     /* Id of an operation. */
+    bool ended;      /* The operation may have ended. */
     bool candidates; /* Placement events come with their candidates. */
     char kind[16];   /* Kind of object that `name` names; "": any. */
     struct list_wish list;
@@ -168,7 +169,7 @@ uint32_t answer_operation(const struct query *q, const struct view *v, struct si
         view_operation(v, g, op, s);
         return 0;
     }
-    return ERROR_NOT_FOUND;
+    return q->ended && view_ended_operation(v, q->id, s) ? 0 : ERROR_NOT_FOUND;
 }
 
 uint32_t answer_agents(const struct query *q, const struct view *v, struct sink *s)
@@ -280,7 +281,8 @@ static void query_finish(uint32_t code, void *data)
         rpc_reply(q->request, &result);
     } else {
         if (message[0] == '\0' && code == ERROR_NOT_FOUND && q->name[0] == '\0')
-            snprintf(message, sizeof message, "the operation has ended, or never existed");
+            snprintf(message, sizeof message, "the operation has ended%s, or never existed",
+                     q->ended ? " too long ago" : "");
         else if (message[0] == '\0')
             snprintf(message, sizeof message, "%s%s%s", error_text(code),
                      q->name[0] != '\0' ? ": " : "", q->name);
@@ -322,6 +324,7 @@ static struct query *query_new(const struct request *r)
     q->request = r->rpc;
     q->limit = EVENTS_LIMIT;
     value_get_uint(params, "id", &q->id);
+    value_get_bool(params, "ended", &q->ended);
     value_get_bool(params, "candidates", &q->candidates);
     if (value_get_str(params, "kind", sizeof q->kind - 1, &text))
         snprintf(q->kind, sizeof q->kind, "%s", text);

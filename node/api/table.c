@@ -141,7 +141,7 @@ static const struct method methods[] = {
          NEEDS(NAME, "new_name")),
 
     CALL("operation.list", READ, READS, ANSWER(operations), UNUSED_ONE("id")),
-    CALL("operation.get", READ, READS, ANSWER(operation), NEEDS(INTEGER, "id")),
+    CALL("operation.get", READ, READS, ANSWER(operation), NEEDS(INTEGER, "id"), BOOL("ended")),
 
     CALL("type.list", READ, READS, ANSWER_BY(query_here, types), UNUSED_ONE("name")),
     CALL("type.get", READ, READS, SERVE(type), NAME),

@@ -3,7 +3,7 @@
 
 #include "node/api/views_private.h"
 
-enum { EVENT_PAIRS = 20 };
+enum { EVENT_PAIRS = 21 };
 
 void view_authorship(const struct view *v, const char *key, const struct authorship *by,
                      struct sink *s)
@@ -28,9 +28,9 @@ void view_authorship(const struct view *v, const char *key, const struct authors
     sink_kv_str(s, "command", command_kind_name(by->command));
 }
 
-static const char *event_cause_text(const struct view *v, const struct event *e,
-                                    const char *entered, struct phrase *ret)
+const char *view_event_cause(const struct view *v, const struct event *e, struct phrase *ret)
 {
+    const char *entered = e->from != e->to ? event_state_name(e, e->to) : NULL;
     const struct said said = {.object = e->object,
                               .state = entered,
                               .cause = e->cause,
@@ -62,7 +62,6 @@ static bool is_unconfirmed(const struct view *v, const struct event *e)
 
 static void write_event(const struct view *v, const struct event *e, struct sink *s)
 {
-    const char *entered = e->from != e->to ? event_state_name(e, e->to) : NULL;
     const struct resource *r =
         e->object == OBJECT_RESOURCE ? cluster_resource(v->cluster, e->id) : NULL;
     struct phrase phrase;
@@ -81,8 +80,9 @@ static void write_event(const struct view *v, const struct event *e, struct sink
     sink_kv_str(s, "group", r != NULL ? r->group->name : NULL);
     sink_kv_uint(s, "group_id", r != NULL ? r->group->id : 0);
     sink_kv_str(s, "type", r != NULL ? r->type : NULL);
+    sink_kv_uint(s, "operation", e->operation);
     sink_kv_str(s, "cause", cause_name(e->cause));
-    sink_kv_str(s, "cause_text", event_cause_text(v, e, entered, &phrase));
+    sink_kv_str(s, "cause_text", view_event_cause(v, e, &phrase));
     sink_kv_uint(s, "code", e->code);
     sink_kv_str(s, "text", e->text);
     sink_kv_bool(s, "may_still_run", is_unconfirmed(v, e));

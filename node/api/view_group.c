@@ -58,7 +58,8 @@ static void view_operation_of(const struct view *v, const struct group *g, const
 void view_operation(const struct view *v, const struct group *g, const struct operation *op,
                     struct sink *s)
 {
-    sink_map(s, OPERATION_PAIRS + 3);
+    sink_map(s, OPERATION_PAIRS + 4);
+    sink_kv_bool(s, "ended", false);
     sink_kv_str(s, "group", g->name);
     sink_kv_str(s, "state", group_state_name(g->state));
     sink_kv_str(s, "owner", view_node_name(v, g->owner));

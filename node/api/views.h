@@ -60,6 +60,9 @@ bool view_group_may_still_run(const struct view *v, const struct group *g);
 void view_operation(const struct view *v, const struct group *g, const struct operation *op,
                     struct sink *s);
 void view_operations(const struct view *v, struct sink *s);
+/* Write how operation `id` has ended; it must neither run nor wait. Returns false, and writes
+ * nothing, if the kept events do not tell. */
+bool view_ended_operation(const struct view *v, uint64_t id, struct sink *s);
 /* The resources of one group, or all (`g` NULL). */
 void view_resources(const struct view *v, const struct group *g, enum view_detail detail,
                     struct sink *s);

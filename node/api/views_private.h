@@ -1,6 +1,6 @@
 /* Shared by the files of the views only: views.c (nodes, status), view_type.c, view_group.c (groups
  * and operations), view_resource.c, view_event.c, view_copy.c, view_fence.c, view_network.c,
- * view_attention.c, attention_group.c, view_parts.c (what they have in common). */
+ * view_ended.c, view_attention.c, attention_group.c, view_parts.c (what they have in common). */
 #ifndef HOLDFAST_NODE_API_VIEWS_PRIVATE_H
 #define HOLDFAST_NODE_API_VIEWS_PRIVATE_H
 
@@ -94,6 +94,8 @@ void view_bits(const char *key, uint32_t bits, const struct bit_name *names, uns
  * waits for fencing, or for a TerminateBudget. */
 bool view_resource_may_still_run(const struct view *v, const struct resource *r);
 
+/* Get the `cause_text` of an event. */
+const char *view_event_cause(const struct view *v, const struct event *e, struct phrase *ret);
 /* Write who gave a command, or nil. */
 void view_authorship(const struct view *v, const char *key, const struct authorship *by,
                      struct sink *s);

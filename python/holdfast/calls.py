@@ -460,8 +460,8 @@ class OperationCalls(Family[Read, Changed]):
     def list(self, *, stale: bool | None = None) -> Read:
         return self._read("operation.list", {"stale": stale})
 
-    def get(self, id: int, *, stale: bool | None = None) -> Read:
-        return self._read("operation.get", {"id": id, "stale": stale})
+    def get(self, id: int, *, ended: bool | None = None, stale: bool | None = None) -> Read:
+        return self._read("operation.get", {"id": id, "ended": ended, "stale": stale})
 
 
 class TypeCalls(Family[Read, Changed]):

@@ -46,3 +46,16 @@ def test_items_begin_and_end_alike_on_all_nodes():
         assert keys(c, "n1", stale=True) == ["no-quorum", "node-down:3"]
         with pytest.raises(Refused, match="5925"):
             attention(c, "n1", timeout_ms=200)
+
+
+def test_an_operation_that_has_ended_is_told_only_on_request():
+    with Cluster(1) as c, contextlib.closing(c.rpc("n1")) as rpc:
+        rpc.call("group.create", name="db")
+        rpc.call("resource.create", name="r", group="db", type="dummy")
+        number = rpc.call("group.online", name="db")["index"]
+        ended = wait_for(lambda: (o := rpc.call("operation.get", id=number, ended=True))["ended"]
+                         and o)
+        assert (ended["outcome"], ended["group"], ended["state"]) == ("done", "db", "Online")
+        assert ended["by"]["command"] == "group-online"
+        with pytest.raises(Refused, match="1168"):
+            rpc.call("operation.get", id=number)

@@ -242,6 +242,91 @@ Test(views, an_operation_tells_where_from_and_where_to)
     stage_teardown(&t);
 }
 
+/* Give a command for the group, and get the id of its operation. */
+static uint64_t begin(struct stage *t, enum command_kind kind, uint32_t flags)
+{
+    apply(t, &(struct command){.kind = kind, .name = "g", .operate.flags = flags});
+    return cluster_index(t->cluster);
+}
+
+static const struct value *expect_ended(struct stage *t, uint64_t id, const char *outcome)
+{
+    const struct value *v;
+
+    cr_assert(view_ended_operation(&t->view, id, &t->to.sink));
+    v = written(t);
+    expect_str(v, "outcome", outcome);
+    return v;
+}
+
+Test(views, an_operation_that_has_ended_is_told_while_its_end_is_kept)
+{
+    const struct value *v;
+    struct stage t;
+
+    stage_setup(&t);
+    uint64_t id = begin(&t, COMMAND_GROUP_OFFLINE, 0), since_ms = t.now_ms;
+    report(&t, "db", REPORT_OFFLINE);
+    report(&t, "ip", REPORT_OFFLINE);
+    uint64_t ended_ms = t.now_ms;
+    view_events(&t.view, 0, 1, false, &t.to.sink);
+    cr_expect_eq(value_number(&written(&t)->items[0], "operation"), id);
+    begin(&t, COMMAND_GROUP_ONLINE, 0);
+    v = expect_ended(&t, id, "done");
+    expect_str(v, "state", "Offline");
+    cr_expect_eq(value_number(v, "since_ms"), since_ms);
+    cr_expect_eq(value_number(v, "ended_ms"), ended_ms);
+    cr_expect_not(view_ended_operation(&t.view, 0, &t.to.sink));
+    cr_expect_not(view_ended_operation(&t.view, id + 1, &t.to.sink), "a report is no operation");
+
+    for (unsigned i = 0; i < EVENTS_MAX && cluster_event(t.cluster, 0)->index <= id; i++)
+        apply(&t, &(struct command){.kind = i % 2 ? COMMAND_NODE_RESUME : COMMAND_NODE_PAUSE,
+                                    .name = "b"});
+    cr_expect_eq(value_number(expect_ended(&t, id, "done"), "since_ms"), 0u);
+    for (unsigned i = 0; i < 20; i++)
+        apply(&t, &(struct command){.kind = i % 2 ? COMMAND_NODE_RESUME : COMMAND_NODE_PAUSE,
+                                    .name = "b"});
+    cr_expect_not(view_ended_operation(&t.view, id, &t.to.sink));
+    stage_teardown(&t);
+}
+
+Test(views, an_operation_that_did_not_do_its_work_is_not_done)
+{
+    struct stage t;
+    uint64_t id;
+
+    stage_setup(&t);
+    report(&t, "db", REPORT_LOCKED);
+    id = begin(&t, COMMAND_GROUP_MOVE, GROUP_MOVE_QUEUE_ENABLED);
+    begin(&t, COMMAND_GROUP_CANCEL, 0);
+    expect_ended(&t, id, "cancelled");
+    report(&t, "db", REPORT_UNLOCKED);
+
+    id = begin(&t, COMMAND_GROUP_OFFLINE, 0);
+    report(&t, "db", REPORT_STAYS_ONLINE);
+    cr_expect_neq(value_number(expect_ended(&t, id, "failed"), "code"), 0u);
+
+    id = begin(&t, COMMAND_GROUP_MOVE, 0);
+    lose(&t, 1);
+    expect_ended(&t, id, "aborted");
+    stage_teardown(&t);
+}
+
+Test(views, an_operation_that_gives_way_to_a_failover_is_not_done)
+{
+    struct stage t;
+
+    stage_setup(&t);
+    begin(&t, COMMAND_GROUP_OFFLINE, 0);
+    report(&t, "db", REPORT_OFFLINE);
+    report(&t, "ip", REPORT_OFFLINE);
+    uint64_t id = begin(&t, COMMAND_GROUP_ONLINE, 0);
+    report(&t, "ip", REPORT_CANNOT_ONLINE_HERE);
+    cr_assert_neq(the_group(&t)->operation.id, id);
+    expect_str(expect_ended(&t, id, "aborted"), "state", "Pending");
+    stage_teardown(&t);
+}
+
 Test(views, events_name_a_node_that_was_evicted)
 {
     struct stage t;
