@@ -204,6 +204,8 @@ struct cli {
 
     /* The time that ages in tables are relative to; 0: now. Set by replay. */
     uint64_t then_ms;
+    /* The answers come from a node without a majority: their states are of the past. */
+    bool outdated;
 
     /* Used by call.c. */
     struct client *client; /* NULL: not connected. */

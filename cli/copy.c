@@ -68,3 +68,11 @@ void cli_tell_copy(struct cli *cli)
 
     copy_tell(cli, &cli->arena, value_get_map(settings, "copy"), cli->io->err);
 }
+
+void cli_note_outdated(struct cli *cli)
+{
+    if (!cli_has(cli, OPTION_STALE))
+        return;
+    const struct value *settings = cli_read_quietly(cli, "cluster.get", NULL);
+    cli->outdated = copy_is_old(value_get_map(settings, "copy"));
+}

@@ -36,6 +36,9 @@ const char *text_field(struct arena *a, const struct value *v, const char *key);
 /* Get the state that `v` has under `key`: "Online". For a group, resource or event, the state is
  * "Offline (unconfirmed)" if a lost node may still run the object. */
 const char *text_state(struct arena *a, const struct value *v, const char *key);
+/* Like text_state(); "was Online" if the state is `outdated`, as without a majority. */
+const char *text_state_as_known(struct arena *a, const struct value *v, const char *key,
+                                bool outdated);
 /* Get "1 group" or "3 groups" from the field `groups` of `v`. */
 const char *text_group_count(struct arena *a, const struct value *v);
 /* Returns whether `text`, from text_value() or text_field(), tells anything: not "-" or "". */
@@ -102,6 +105,7 @@ struct table {
     struct cell *cells; /* Row after row; owned. */
     unsigned cell_count, cell_size;
     const char *indent; /* Before each line. */
+    bool outdated;      /* table_add_state() writes "was Online". */
 };
 
 void table_init(struct table *t, struct arena *a, const struct column *columns, unsigned count);

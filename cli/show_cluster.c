@@ -51,6 +51,7 @@ void show_node_table(const struct cli *cli, struct arena *a, const struct value 
     struct table t;
 
     table_init(&t, a, columns, 7);
+    t.outdated = cli->outdated;
     for (uint32_t i = 0; nodes != NULL && i < nodes->len; i++) {
         const struct value *node = &nodes->items[i];
         table_add(&t, text_field(a, node, "name"));
@@ -82,6 +83,7 @@ void show_group_table(const struct cli *cli, struct arena *a, const struct value
         return;
     }
     table_init(&t, a, columns, 6);
+    t.outdated = cli->outdated;
     for (uint32_t i = 0; i < groups->len; i++) {
         const struct value *group = &groups->items[i];
         table_add(&t, text_field(a, group, "name"));
@@ -183,6 +185,7 @@ int run_cluster_status(struct cli *cli)
     if (exit != CLI_DONE)
         return exit;
     cli_tell_silent(cli);
+    cli->outdated = status_quorum_is_lost(status);
     warnings_read(&warnings, cli, status);
     if (cli_has(cli, OPTION_JSON))
         status_print_json(cli, status, &warnings);

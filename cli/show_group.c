@@ -14,6 +14,7 @@ int run_group_list(struct cli *cli)
         return status;
     if (cli_has(cli, OPTION_JSON))
         return json_print_value(cli, groups);
+    cli_note_outdated(cli);
     show_group_table(cli, &cli->arena, groups->type == VALUE_ARRAY ? groups : NULL);
     return CLI_DONE;
 }
@@ -125,6 +126,7 @@ static void show_resources(const struct cli *cli, struct arena *a, const struct 
     }
     list = order_resources(a, resources);
     table_init(&t, a, columns, 8);
+    t.outdated = cli->outdated;
     t.indent = "  ";
     for (uint32_t i = 0; i < resources->len; i++) {
         const struct value *r = list[i].resource;
@@ -169,10 +171,11 @@ int run_group_show(struct cli *cli)
         return status;
     if (cli_has(cli, OPTION_JSON))
         return json_print_value(cli, group);
-    state = text_state(a, group, "state");
+    cli_note_outdated(cli);
+    state = text_state_as_known(a, group, "state", cli->outdated);
     fprintf(cli->io->out, "group %s: %s on %s%s\n", text_field(a, group, "name"),
             style_text(cli, a, style_of_state(state), state), text_field(a, group, "owner"),
-            text_for(a, group));
+            cli->outdated ? "" : text_for(a, group));
     pairs_init(&t, a);
     if (value_get_map(group, "operation") != NULL)
         pairs_add(&t, "operation", text_operation(a, group));

@@ -41,6 +41,7 @@ void show_resource_table(const struct cli *cli, struct arena *a, const struct va
         return;
     }
     table_init(&t, a, columns, 8);
+    t.outdated = cli->outdated;
     for (uint32_t i = 0; i < resources->len; i++) {
         const struct value *r = &resources->items[i];
         table_add(&t, text_field(a, r, "name"));
@@ -65,6 +66,7 @@ int run_resource_list(struct cli *cli)
         return status;
     if (cli_has(cli, OPTION_JSON))
         return json_print_value(cli, list);
+    cli_note_outdated(cli);
     show_resource_table(cli, &cli->arena, list->type == VALUE_ARRAY ? list : NULL);
     return CLI_DONE;
 }
@@ -93,10 +95,11 @@ int run_resource_show(struct cli *cli)
         return status;
     if (cli_has(cli, OPTION_JSON))
         return json_print_value(cli, r);
-    state = text_state(a, r, "state");
+    cli_note_outdated(cli);
+    state = text_state_as_known(a, r, "state", cli->outdated);
     fprintf(cli->io->out, "resource %s: %s on %s%s\n", text_field(a, r, "name"),
             style_text(cli, a, style_of_state(state), state), text_field(a, r, "owner"),
-            text_for(a, r));
+            cli->outdated ? "" : text_for(a, r));
     pairs_init(&t, a);
     pairs_add(&t, "group", text_field(a, r, "group"));
     pairs_add(&t, "type", text_field(a, r, "type"));

@@ -40,7 +40,7 @@ void table_add(struct table *t, const char *text)
 
 void table_add_state(struct table *t, const struct value *v, const char *key)
 {
-    const char *state = text_state(t->arena, v, key);
+    const char *state = text_state_as_known(t->arena, v, key, t->outdated);
     table_add_styled(t, state, style_of_state(state));
 }
 

@@ -184,6 +184,14 @@ const char *text_state(struct arena *a, const struct value *v, const char *key)
                : text_field(a, v, key);
 }
 
+const char *text_state_as_known(struct arena *a, const struct value *v, const char *key,
+                                bool outdated)
+{
+    const char *state = text_state(a, v, key);
+
+    return outdated ? arena_printf(a, "was %s", state) : state;
+}
+
 bool text_is_known(const char *text)
 {
     return strcmp(text, "-") != 0 && text[0] != '\0';

@@ -1,5 +1,7 @@
 """What a node without a majority says of itself and of what it shows."""
 
+import re
+
 from harness import Cluster, wait_for
 
 
@@ -13,6 +15,7 @@ def test_one_that_lost_the_others_does_not_say_that_all_is_well():
         c.cli("n1", "resource", "create", "web/r", "--type", "process",
               "CommandLine=exec sleep 1000")
         c.cli("n1", "group", "online", "web", "--node", "n1", "--wait")
+        assert "was Online" not in c.cli("n1", "group", "list", "--stale").stdout
         c.script("kill", "n2")
         c.script("kill", "n3")
         text = wait_for(lambda: "n1 itself ended its services by" in (t := status(c, "n1")) and t)
@@ -24,6 +27,12 @@ def test_one_that_lost_the_others_does_not_say_that_all_is_well():
         why = c.cli("n1", "why", "web", "--stale").stdout
         assert "group web: was Online on n1" in why and "stays so" not in why, why
         assert "n1 itself ended" in c.cli("n1", "group", "list", "--stale").stderr
+        for words in ("cluster status", "group list", "group show web", "resource list",
+                      "resource show r"):
+            shown = c.cli("n1", *words.split(), "--stale").stdout
+            present = re.sub(r"was Online( +n1 +Online)?|persistent +Online", "", shown)
+            assert "was Online" in shown and "Online" not in present, shown
+        assert "was Up" in c.cli("n1", "node", "list", "--stale").stdout
 
 
 def test_the_first_after_a_shutdown_of_all_has_its_data():
