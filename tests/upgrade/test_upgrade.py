@@ -100,3 +100,11 @@ def test_a_node_with_an_old_monitor_has_no_type_that_needs_a_driver():
         assert missing_on() == ["n1"]
         c.restart("n1", NEW)
         wait_for(lambda: missing_on() == [])
+
+
+def test_todays_command_warns_of_a_cluster_of_the_last_release():
+    with Mixed() as c:
+        c.of(OLD, "stop", "n3")
+        text = wait_for(lambda: "! node n3 has been Down"
+                        in (t := c.cli("n1", "cluster", "status").stdout) and t)
+        assert "! 2 of 3 voters are up" in text and "there may be more" not in text, text
