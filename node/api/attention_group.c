@@ -75,6 +75,7 @@ static void describe_ending(const struct finder *f, const struct fold *fold,
                      "%s TerminateBudget is over, in %s",
                      subject(f, fold), owner_name(f, fold), is_one(fold) ? "starts" : "start",
                      is_one(fold) ? "its" : "their", attention_time_until(f, item->until_ms));
+    item->does = "goes on with the failover then";
     item->advice = ask_why(f, fold);
 }
 
@@ -91,11 +92,15 @@ static bool is_unfenced(const struct view *v, struct finding *found)
 static void describe_unfenced(const struct finder *f, const struct fold *fold,
                               struct attention_item *item)
 {
+    const struct node *owner = cluster_node(f->facts->cluster, fold->oldest.group->owner);
+
     item->text =
         arena_printf(f->a,
                      "%s may still run on %s, which is down, and %s nowhere else before "
                      "that node is known to be off",
                      subject(f, fold), owner_name(f, fold), is_one(fold) ? "starts" : "start");
+    if (owner->fencing.state == FENCING_UNDER_WAY)
+        item->does = arena_printf(f->a, "fences node %s", owner->name);
     item->advice = ask_why(f, fold);
 }
 

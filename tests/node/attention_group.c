@@ -116,6 +116,8 @@ Test(attention_group, a_group_that_may_still_run_is_not_called_offline)
                                      .settings.properties = {&required, 1}});
     care_node_lost(&t, A);
     care_expect(&t, "group-unfenced:node-1", "group db may still run on a, which is down");
+    care_node(&t, A)->fencing.state = FENCING_UNDER_WAY;
+    cr_expect_str_eq(care_find(&t, "group-unfenced:node-1")->does, "fences node a");
     for (unsigned i = 0; i < t.found.count; i++)
         cr_expect_neq(t.found.items[i].kind, ATTENTION_GROUP_OFFLINE);
 }
