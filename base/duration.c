@@ -10,9 +10,9 @@ const char *text_duration(struct arena *a, uint64_t ms)
         return arena_printf(a, "%u.%u s", (unsigned)s, (unsigned)(ms % 1000 / 100));
     if (s < 120)
         return arena_printf(a, "%u s", (unsigned)s);
-    if (s < 120 * 60)
+    if (s < UINT64_C(120) * 60)
         return arena_printf(a, "%u min", (unsigned)(s / 60));
-    if (s < 48 * 3600)
+    if (s < UINT64_C(48) * 3600)
         return arena_printf(a, "%u h", (unsigned)(s / 3600));
     return arena_printf(a, "%llu d", (unsigned long long)(s / 86400));
 }
