@@ -2,9 +2,11 @@
 
 import ctypes
 import os
+import pty
 import re
 import signal
 import subprocess
+import termios
 
 import pytest
 from harness import BIN, TOP
@@ -146,12 +148,33 @@ def test_headers_of_linux_may_come_before_or_after(compiler, order):
 def test_each_declared_function_is_exported():
     library = ctypes.CDLL(str(BIN / "libclusapi.so"))
     names = []
-    for header in [*INCLUDE.glob("windows_*.h"), INCLUDE / "strsafe.h", INCLUDE / "io.h"]:
+    for header in [*INCLUDE.glob("windows_*.h"), INCLUDE / "strsafe.h", INCLUDE / "io.h",
+                   INCLUDE / "conio.h"]:
         for part in re.findall(r"^HOLDFAST_EXPORTS_BEGIN$(.*?)^HOLDFAST_EXPORTS_END$",
                                header.read_text(), re.S | re.M):
             names += re.findall(r"^(?!typedef)\w[\w *]*?(\w+)\(", part, re.M)
     assert {"SetEvent", "_wcsicmp", "StringCbCatExA"} <= set(names)
     assert [name for name in names if not hasattr(library, name)] == []
+
+
+def test_a_key_is_taken_without_enter_and_the_end_of_the_input_is_none(tmp_path):
+    source = """#include <conio.h>
+        #include <crtdbg.h>
+        int main(int argc, char **argv) {
+            _ASSERTE(!"checked only with _DEBUG");
+            while (argc > 1 && !_kbhit()) Sleep(1);
+            int hit = _kbhit();
+            printf("%d %d", hit, _getch());
+        }"""
+    compile_source(C[0], source, "-o", tmp_path / "keys")
+    keyboard, terminal = pty.openpty()
+    with open(keyboard, "wb", 0) as keys, open(terminal, "rb") as device:
+        before = termios.tcgetattr(device)
+        keys.write(b"q")
+        assert subprocess.check_output([tmp_path / "keys", "wait"], env=ENV, stdin=device,
+                                       timeout=60) == b"1 113"
+        assert termios.tcgetattr(device) == before
+    assert subprocess.check_output([tmp_path / "keys"], env=ENV, input=b"", timeout=60) == b"0 -1"
 
 
 def test_a_handler_takes_ctrl_c_and_is_told_of_the_end(tmp_path):

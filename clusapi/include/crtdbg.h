@@ -1,0 +1,14 @@
+/* The assertions of Microsoft's <crtdbg.h>. As there, they are checked only with _DEBUG. */
+#ifndef HOLDFAST_CRTDBG_H
+#define HOLDFAST_CRTDBG_H
+
+#include <assert.h>
+
+#ifdef _DEBUG
+#define _ASSERT(truth) assert(truth)
+#else
+#define _ASSERT(truth) ((void)0)
+#endif
+#define _ASSERTE(truth) _ASSERT(truth)
+
+#endif
