@@ -167,7 +167,8 @@ static uint32_t finish(struct building *b, const struct type *former, const stru
 
     if (code != 0)
         return code;
-    build_warn_of_rival(b, r);
+    if (!b->rehearses) /* A rehearsal shows no warnings, and this one looks at all resources. */
+        build_warn_of_rival(b, r);
     build_budget(b, former, type, r);
     if (b->cmd.settings.properties.count <= PROPERTIES_PER_RESOURCE_MAX)
         return 0;

@@ -27,7 +27,8 @@
 #include "node/replica.h"
 
 enum {
-    STEPS_MAX = 64,     /* Calls of one rehearsal. */
+    STEPS_MAX = 1024,   /* Steps of one rehearsal. */
+    WAITS_MAX = 64,     /* Waits among them: each looks at all resources. */
     CHANGES_MAX = 4000, /* Changes in an answer of at most 4 MiB; more are only counted. */
     REHEARSALS_MAX = 2, /* At once: each takes a thread, and the memory of a copy. */
     CHANGES_BYTES_MAX = 2 << 20,
@@ -52,7 +53,7 @@ struct whatif {
     struct bytes steps;    /* The calls, as they came. */
     struct forked *forked; /* Writes the copy of the state; NULL: no process could be forked, */
     struct bytes state;    /* and the copy is here. */
-    struct bytes commands; /* The calls as commands: an encoded array. */
+    struct bytes commands; /* The calls as commands: an encoded array, with nil for a wait. */
     uint64_t down;         /* Nodes taken down by the steps: bits in the order of
                             * cluster_next_node(). */
     bool quorum;           /* A majority of the voters would be left. */
@@ -86,7 +87,7 @@ static void whatif_refuse(struct whatif *w)
 
 /* ------------------------------------------------------------- what is played */
 
-static struct before *before_find(struct whatif *w, uint64_t id)
+static struct before *before_find(const struct whatif *w, uint64_t id)
 {
     size_t low = 0, high = w->before_count;
 
@@ -153,35 +154,45 @@ static void write_replies(const struct reply *replies, unsigned count, struct si
     }
 }
 
-static void write_group(const struct whatif *w, const struct before *b, struct sink *s)
+/* `b` NULL: a step has created the group. */
+static void write_group(const struct whatif *w, const struct group *g, const struct before *b,
+                        struct sink *s)
 {
     const struct cluster *c = w->view.cluster;
-    const struct group *g = cluster_group(c, b->id);
-    const struct node *was = cluster_node(c, b->owner);
-    const struct node *is = g != NULL ? cluster_node(c, g->owner) : NULL;
+    const struct node *was = b != NULL ? cluster_node(c, b->owner) : NULL;
+    const struct node *is = cluster_node(c, g->owner);
 
     sink_map(s, 9);
-    sink_kv_str(s, "name", g != NULL ? g->name : NULL);
+    sink_kv_str(s, "name", g->name);
     sink_kv_str(s, "owner_before", was != NULL ? was->name : NULL);
-    sink_kv_str(s, "state_before", group_state_name(b->state));
+    sink_kv_str(s, "state_before", b != NULL ? group_state_name(b->state) : NULL);
     sink_kv_str(s, "owner", is != NULL ? is->name : NULL);
-    sink_kv_str(s, "state", g != NULL ? group_state_name(g->state) : NULL);
-    sink_kv_bool(s, "may_still_run", g != NULL && view_group_may_still_run(&w->view, g));
-    sink_kv_str(s, "persistent", g == NULL ? NULL : g->persistent_online ? "Online" : "Offline");
-    sink_kv_str(s, "cause", g != NULL ? cause_name(g->why.cause) : NULL);
-    sink_kv_str(s, "wait", g != NULL && g->operation.queued ? cause_name(g->operation.wait) : NULL);
+    sink_kv_str(s, "state", group_state_name(g->state));
+    sink_kv_bool(s, "may_still_run", view_group_may_still_run(&w->view, g));
+    sink_kv_str(s, "persistent", g->persistent_online ? "Online" : "Offline");
+    sink_kv_str(s, "cause", cause_name(g->why.cause));
+    sink_kv_str(s, "wait", g->operation.queued ? cause_name(g->operation.wait) : NULL);
+}
+
+static bool is_concerned(const struct whatif *w, const struct group *g)
+{
+    const struct before *b = before_find(w, g->id);
+
+    return b == NULL || b->touched;
 }
 
 static void write_groups(const struct whatif *w, struct sink *s)
 {
+    const struct cluster *c = w->view.cluster;
+    const struct group *g;
     uint32_t count = 0;
 
-    for (size_t i = 0; i < w->before_count; i++)
-        count += w->before[i].touched && cluster_group(w->view.cluster, w->before[i].id) != NULL;
+    for (g = cluster_next_group(c, NULL); g != NULL; g = cluster_next_group(c, g))
+        count += is_concerned(w, g);
     sink_kv_array(s, "groups", count);
-    for (size_t i = 0; i < w->before_count; i++)
-        if (w->before[i].touched && cluster_group(w->view.cluster, w->before[i].id) != NULL)
-            write_group(w, &w->before[i], s);
+    for (g = cluster_next_group(c, NULL); g != NULL; g = cluster_next_group(c, g))
+        if (is_concerned(w, g))
+            write_group(w, g, before_find(w, g->id), s);
 }
 
 static void write_answer(struct whatif *w, const struct rehearsal_result *result,
@@ -212,17 +223,49 @@ static void write_answer(struct whatif *w, const struct rehearsal_result *result
 
 /* ------------------------------------------------------------ in another thread */
 
-static uint32_t read_commands(const struct whatif *w, struct arena *a, struct command **ret,
-                              unsigned *ret_count)
-{
+/* The steps of a rehearsal, and the replies to them. */
+struct script {
     const struct value *list;
-    uint32_t code = msgpack_read(w->commands.data, w->commands.len, a, &list);
+    struct command *commands; /* Not filled in for a wait. */
+    struct reply *replies;
+};
 
-    *ret_count = code == 0 ? list->len : 0;
-    *ret = arena_alloc(a, (*ret_count + 1) * sizeof **ret);
-    for (unsigned i = 0; code == 0 && i < *ret_count; i++)
-        code = command_read(&list->items[i], a, &(*ret)[i]);
+static bool script_waits(const struct script *s, unsigned i)
+{
+    return s->list->items[i].type == VALUE_NIL;
+}
+
+static uint32_t script_read(const struct whatif *w, struct arena *a, struct script *s)
+{
+    uint32_t code = msgpack_read(w->commands.data, w->commands.len, a, &s->list);
+
+    if (code != 0)
+        return code;
+    s->commands = arena_alloc(a, (s->list->len + 1) * sizeof *s->commands);
+    s->replies = arena_alloc(a, (s->list->len + 1) * sizeof *s->replies);
+    for (unsigned i = 0; code == 0 && i < s->list->len; i++)
+        code = script_waits(s, i) ? 0 : command_read(&s->list->items[i], a, &s->commands[i]);
     return code;
+}
+
+/* At each wait, all that is starting or stopping does so. Time passes only after the last step. */
+static struct rehearsal_result script_play(struct whatif *w, struct cluster *copy,
+                                           const struct script *s)
+{
+    struct rehearsal how = {
+        .commands_max = REHEARSAL_COMMANDS_MAX, .changed = on_change, .data = w};
+    unsigned first = 0;
+
+    for (unsigned i = 0; i < s->list->len; i++) {
+        if (!script_waits(s, i))
+            continue;
+        unsigned used =
+            rehearse(copy, &how, s->commands + first, i - first, s->replies + first).commands;
+        how.commands_max -= used < how.commands_max ? used : how.commands_max;
+        first = i + 1;
+    }
+    how.horizon_ms = w->horizon_ms;
+    return rehearse(copy, &how, s->commands + first, s->list->len - first, s->replies + first);
 }
 
 static struct cluster *read_state(const struct whatif *w)
@@ -245,24 +288,19 @@ static void play(uv_work_t *work)
 {
     struct whatif *w = work->data;
     struct arena a = {0};
-    struct command *commands;
-    struct reply replies[STEPS_MAX];
-    unsigned count;
+    struct script script;
     struct cluster *copy = read_state(w);
 
-    if (copy == NULL || read_commands(w, &a, &commands, &count) != 0) {
+    if (copy == NULL || script_read(w, &a, &script) != 0) {
         w->code = ERROR_INVALID_DATA;
     } else {
         uint64_t index = cluster_index(copy), began_ms = cluster_now_ms(copy);
-        struct rehearsal how = {.horizon_ms = w->horizon_ms,
-                                .commands_max = REHEARSAL_COMMANDS_MAX,
-                                .changed = on_change,
-                                .data = w};
+
         w->view.cluster = copy;
         msgpack_sink_init(&w->to, &w->changes);
         remember_groups(w);
-        struct rehearsal_result result = rehearse(copy, &how, commands, count, replies);
-        write_answer(w, &result, replies, count, index, began_ms);
+        struct rehearsal_result result = script_play(w, copy, &script);
+        write_answer(w, &result, script.replies, script.list->len, index, began_ms);
     }
     arena_release(&a);
     cluster_free(copy);
@@ -368,6 +406,11 @@ static uint32_t build_step(struct whatif *w, const struct value *step, struct si
     return code;
 }
 
+static bool is_wait(const struct value *step)
+{
+    return value_is_str(value_get(step, "method"), "wait") && step->len == 1;
+}
+
 static uint32_t build_commands(struct whatif *w)
 {
     struct arena a = {0};
@@ -378,8 +421,12 @@ static uint32_t build_commands(struct whatif *w)
     msgpack_sink_init(&m, &w->commands);
     if (code == 0)
         sink_array(&m.sink, list->len);
-    for (uint32_t i = 0; code == 0 && i < list->len; i++)
-        code = build_step(w, &list->items[i], &m.sink);
+    for (uint32_t i = 0; code == 0 && i < list->len; i++) {
+        if (is_wait(&list->items[i]))
+            sink_nil(&m.sink);
+        else
+            code = build_step(w, &list->items[i], &m.sink);
+    }
     arena_release(&a);
     return code;
 }
@@ -442,14 +489,26 @@ static void whatif_read(uint32_t code, void *data)
         abort(); /* Fails only if it is given no function. */
 }
 
+static bool steps_fit(const struct value *steps)
+{
+    unsigned waits = 0;
+
+    if (steps == NULL || steps->len == 0 || steps->len > STEPS_MAX)
+        return false;
+    for (uint32_t i = 0; i < steps->len; i++)
+        waits += is_wait(&steps->items[i]);
+    return waits <= WAITS_MAX;
+}
+
 void serve_whatif(const struct request *r)
 {
     const struct value *steps = value_get_array(r->params, "steps");
     struct msgpack_sink m;
     bool stale = false;
 
-    if (steps == NULL || steps->len == 0 || steps->len > STEPS_MAX) {
-        rpc_reply_error(r->rpc, ERROR_INVALID_PARAMETER, "`steps` are a list of 1 to 64 calls");
+    if (!steps_fit(steps)) {
+        rpc_reply_error(r->rpc, ERROR_INVALID_PARAMETER,
+                        "`steps` are a list of 1 to 1024 calls, with up to 64 waits");
         return;
     }
     struct whatif *w = xcalloc(1, sizeof *w);
