@@ -201,6 +201,7 @@ CORPORA := $(patsubst tests/fuzz/corpus/%,%,$(wildcard tests/fuzz/corpus/*))
 FUZZED  := $(BUILD)/tests/fuzzed.a
 LIBS_FUZZED = -Wl,--as-needed $(LIBS_NODE) $(LIBS_NET) $(LIBS_TLS) -lexpat $(LIBS_BASE)
 $(FUZZED): $(NODE) $(CONSENSUS) $(RESOURCES) $(GROUPMGR) $(NET) $(BASE) \
+           $(call objects,$(wildcard cli/definition/toml_*.c)) \
            $(call objects,tests/fuzz/fuzz.c $(addprefix resources/types/ocf/,describe.c metadata.c))
 	$(Q)rm -f $@ && $(AR) qcsT $@ $^
 $(CORPORA:%=$(BUILD)/tests/corpus-%): $(BUILD)/tests/corpus-%: \
@@ -212,6 +213,10 @@ $(CORPORA:%=$(BUILD)/tests/fuzz-%): $(BUILD)/tests/fuzz-%: $(BUILD)/tests/fuzz/%
 	$(Q)$(CC) $(LDFLAGS) -fsanitize=fuzzer -o $@ $^ $(LIBS_FUZZED)
 
 .PHONY: test tests-build
+$(BUILD)/tests/toml-reprint: $(call objects,tests/cluster/toml_reprint.c $(wildcard cli/definition/toml_*.c)) $(BASE)
+	@$(if $(V),,echo "  LINK  $@")
+	$(Q)$(CC) $(LDFLAGS) -o $@ $^ $(LIBS_BASE)
+tests-build: $(BUILD)/tests/toml-reprint
 tests-build: build faults-build $(UNITS) $(addprefix $(BUILD)/tests/corpus-,$(CORPORA)) $(BUILD)/tests/play-scenarios \
              $(BUILD)/tests/sim/sim $(BUILD)/tests/log-lives $(BUILD)/tests/bench/groupmgr chaos-build floods-build python-build
 test:
