@@ -54,7 +54,8 @@ NODE      := $(call objects,$(call sources,node))
 CLI       := $(call objects,$(call sources,cli))
 CLUSAPI   := $(call objects,$(call sources,clusapi))
 # What properties there are and what they mean, as plain data: for the command.
-PROPERTIES := $(call objects,groupmgr/state/common_table.c groupmgr/state/common_meaning.c $(TYPES_DATA))
+PROPERTIES := $(call objects,groupmgr/state/common_table.c groupmgr/state/common_meaning.c \
+    groupmgr/state/expression.c $(TYPES_DATA))
 # What the client side needs of net/: no libuv.
 CLIENTNET := $(filter-out $(BUILD)/net/rpc%,$(NET))
 # What the monitor needs of net/: no GnuTLS, whose start would cost each guardian 5 ms.

@@ -115,6 +115,7 @@ enum option_id {
     OPTION_WATCHDOG,
     OPTION_DWORD,
     OPTION_QWORD,
+    OPTION_DELETE,
     OPTION_COUNT
 };
 #define OPTION_BIT(id) (UINT64_C(1) << OPTION_##id)
@@ -146,6 +147,7 @@ enum rest_kind {
     REST_NEW_NAME,  /* A name that does not exist yet, or nothing. */
     REST_ONE_NAME,  /* One name that does not exist yet. */
     REST_NODES,     /* NODE, any number. */
+    REST_GROUPS,    /* GROUP, any number. */
     REST_NODE,      /* NODE, or nothing. */
     REST_SWITCH,    /* on or off. */
     REST_OWNERS,    /* add, remove or set, and NODE, any number; or nothing. */
@@ -337,6 +339,9 @@ int run_registry_set(struct cli *cli);
 int run_registry_delete(struct cli *cli);
 int run_type_list(struct cli *cli);
 int run_type_show(struct cli *cli);
+int run_export(struct cli *cli);
+int run_plan(struct cli *cli);
+int run_apply(struct cli *cli);
 int run_events(struct cli *cli);
 int run_why(struct cli *cli);
 int run_replay(struct cli *cli);

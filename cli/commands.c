@@ -93,6 +93,9 @@ const struct option_spec option_specs[OPTION_COUNT] = {
                          WORD_NONE, false},
     [OPTION_DWORD] = {"dword", NULL, "VALUE is a number of 32 bits", WORD_NONE, false},
     [OPTION_QWORD] = {"qword", NULL, "VALUE is a number of 64 bits", WORD_NONE, false},
+    [OPTION_DELETE] = {"delete", NULL,
+                       "also delete the resources that its groups lack, and what is \"absent\"",
+                       WORD_NONE, false},
     [OPTION_AT] = {"at", "INDEX|TIME", "which moment; see below", WORD_NONE, false},
     [OPTION_NAME] = {"name", "NAME", "of this node (default: the host name)", WORD_NONE, false},
     [OPTION_ADDRESS] = {"address", "HOST:PORT",
@@ -121,6 +124,18 @@ const struct option_spec option_specs[OPTION_COUNT] = {
 
 #define WHATIF (OPTION_BIT(STALE) | OPTION_BIT(VERBOSE) | OPTION_BIT(HORIZON))
 #define CHANGES (OPTION_BIT(IGNORE_LOCKED) | OPTION_BIT(SET) | OPTION_BIT(WAIT))
+
+static const char export_notes[] =
+    "Prints TOML, without defaults, and with secrets masked. With GROUPs, only those.\n"
+    "  holdfast export >cluster.toml\n";
+
+static const char definition_notes[] =
+    "FILE is a definition such as `holdfast export` writes; - is standard input. What it does not\n"
+    "name stays as it is. A property that it leaves out of an object goes back to its default.\n"
+    "`plan` changes nothing, and ends with status 5 if there are differences. `apply` goes on\n"
+    "where an earlier one was broken off.\n"
+    "  holdfast plan cluster.toml\n"
+    "  holdfast apply cluster.toml --wait\n";
 
 static const char instruction_notes[] =
     "An instruction tells the resources of one type how to do it. VALUE is a number if it looks\n"
@@ -440,6 +455,13 @@ const struct command commands[] = {
     {"type", "list", "the kinds of resources", WORD_NONE, REST_NONE, 0, 0, NULL, run_type_list},
     {"type", "show", "one kind of resource and its properties", WORD_TYPE, REST_NONE, 0, 0, NULL,
      run_type_show},
+
+    {"export", NULL, "print the definition of the cluster, or of groups", WORD_NONE, REST_GROUPS,
+     OPTION_BIT(STALE), 0, export_notes, run_export},
+    {"plan", NULL, "what applying a definition would change", WORD_FILE, REST_NONE,
+     OPTION_BIT(DELETE), 0, definition_notes, run_plan},
+    {"apply", NULL, "make the cluster as a definition says", WORD_FILE, REST_NONE,
+     OPTION_BIT(DELETE) | OPTION_BIT(YES) | OPTION_BIT(WAIT), 0, definition_notes, run_apply},
 
     {"events", NULL, "what happened, oldest first", WORD_NONE, REST_NONE,
      OPTION_BIT(FOLLOW) | OPTION_BIT(SINCE) | OPTION_BIT(LIMIT) | OPTION_BIT(VERBOSE) |

@@ -152,6 +152,9 @@ static void offer_rest(struct completion *c)
     case REST_NODES:
         offer_kind(c, WORD_NODE);
         break;
+    case REST_GROUPS:
+        offer_kind(c, WORD_GROUP);
+        break;
     case REST_NODE:
         if (cli->rest_count == 0)
             offer_kind(c, WORD_NODE);

@@ -14,6 +14,7 @@ enum cli_exit {
     CLI_USAGE = 2,
     CLI_NO_CLUSTER = 3,
     CLI_TIMED_OUT = 4,
+    CLI_DIFFERS = 5, /* `plan` has found differences. */
 };
 
 /* How a call to the cluster ended. */

@@ -27,8 +27,9 @@ static const char *operand_text(enum word_kind kind)
         return " ID";
     case WORD_ANYTHING:
         return " GROUP|NODE|RESOURCE";
-    case WORD_NONE:
     case WORD_FILE:
+        return " FILE";
+    case WORD_NONE:
         break;
     }
     return "";
@@ -51,6 +52,8 @@ static const char *rest_text(enum rest_kind kind)
         return " NEW-NAME";
     case REST_NODES:
         return " [NODE]...";
+    case REST_GROUPS:
+        return " [GROUP]...";
     case REST_NODE:
         return " [NODE]";
     case REST_SWITCH:
@@ -170,7 +173,8 @@ static void help_all(FILE *to)
     print_commands(to, NULL);
     print_common_options(to);
     fputs("\nOptions of a command: holdfast NOUN VERB --help\n"
-          "Exit status: 0 done, 1 refused or failed, 2 usage, 3 no cluster reached, 4 timed out\n",
+          "Exit status: 0 done, 1 refused or failed, 2 usage, 3 no cluster reached, 4 timed out,\n"
+          "5 `plan` has found differences\n",
           to);
 }
 

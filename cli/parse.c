@@ -210,6 +210,7 @@ static int check_operand(struct cli *cli)
     const struct command *command = cli->command;
     const char *what = command->operand == WORD_NEW_RESOURCE ? "GROUP/NAME"
                        : command->operand == WORD_INVITATION ? "an invited name, or an id"
+                       : command->operand == WORD_FILE       ? "a file, or - for standard input"
                        : command->operand == WORD_OPERATION  ? "the number of an operation"
                                                              : "a name";
     const char *slash;

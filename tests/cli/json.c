@@ -96,6 +96,7 @@ static const char *const lines[][8] = {
     {"type", "list"},
     {"type", "show", "process"},
     {"events"},
+    {"export"},
 };
 
 Test(json, every_command_is_covered_here)
@@ -107,6 +108,8 @@ Test(json, every_command_is_covered_here)
         found = found || strncmp(commands[i].noun, "log", 3) == 0 ||
                 commands[i].run == run_node_invite || commands[i].run == run_user_invite ||
                 commands[i].run == run_node_rekey;
+        /* These need a file: tests/cluster/test_definitions.py. */
+        found = found || commands[i].operand == WORD_FILE;
         for (size_t k = 0; k < sizeof lines / sizeof lines[0]; k++)
             found =
                 found || (strcmp(lines[k][0], commands[i].noun) == 0 &&

@@ -1,0 +1,85 @@
+/* Definitions: what a cluster is to have, as a tree of base/value.h. docs/definitions.md has its
+ * form and the rules.
+ *
+ *     text <-> toml.h <-> tree --- from_tree.c ---> entries (entry.h) --+
+ *                         tree <-- to_tree.c --+                        +--> steps.c --> plan
+ *     answers of a node ------ from_cluster.c -+--> entries ------------+
+ *
+ * Pure: no I/O, and no knowledge of TOML or the command line (commands.h has those). All results
+ * are in the arena, and borrow from the arguments. Any thread. */
+#ifndef HOLDFAST_CLI_DEFINITION_DEFINITION_H
+#define HOLDFAST_CLI_DEFINITION_DEFINITION_H
+
+#include "base/value.h"
+
+/* What a cluster has, as the answers to calls of docs/api.md. A nil counts as an empty answer. */
+struct cluster_answers {
+    struct value cluster;   /* cluster.get */
+    struct value nodes;     /* node.list */
+    struct value networks;  /* network.list */
+    struct value fencing;   /* fence.list */
+    struct value groups;    /* An array: group.get of the groups to export, or of a tree's. */
+    struct value resources; /* resource.list; names suffice. Only for a plan. */
+    struct value types;     /* A map: type.get for each name of definition_members(); nil for a
+                             * type that exists and cannot be described. */
+};
+
+/* Get the names of the members of families (ocf:...) that `tree` or the groups of `answers` use,
+ * as an array. `tree` may be NULL, or invalid. */
+struct value definition_members(struct arena *a, const struct value *tree,
+                                const struct cluster_answers *answers);
+
+/* Get the definition of all that is in `answers`. */
+struct value definition_export(struct arena *a, const struct cluster_answers *answers);
+
+/* ------------------------------------------------------------------ plans */
+
+enum difference_kind { DIFFERENCE_NEW, DIFFERENCE_CHANGED, DIFFERENCE_DELETED, DIFFERENCE_KEPT };
+
+/* An object that is not as the tree says. DIFFERENCE_KEPT: it would be deleted, if that were
+ * allowed. */
+struct difference {
+    enum difference_kind kind;
+    const char *noun, *name; /* "resource", "db"; the cluster's name is "". */
+    const char *group;       /* Of a resource; otherwise NULL. */
+    /* An array of maps {name, from, to}, with values as a tree has them, and nil for none. Secrets
+     * are masked. */
+    struct value settings;
+    bool runs; /* It is a resource that runs now. */
+};
+
+/* A changing call. */
+struct step {
+    const char *method;
+    struct value params; /* May hold secrets. */
+    const char *noun;    /* Of the object that the call is about. */
+    const char *name;    /* Likewise; as `key` of a fault, if the tree has the object. */
+    const char *group;   /* The group concerned, or NULL. Equal groups have equal pointers. */
+    /* A step may be taken when the operations that steps of lower turns began have ended. From turn
+     * 1 on, its group must have no other operation under way either. */
+    unsigned turn;
+};
+
+struct plan {
+    struct difference *differences;
+    unsigned difference_count;
+    struct step *steps; /* In the order in which to take them. */
+    unsigned step_count;
+};
+
+/* The first reason why a tree cannot be applied. It quotes no secret. */
+struct definition_fault {
+    const char *key; /* The very pointer that the tree has for the key at fault. */
+    const char *cause, *remedy;
+};
+
+/* Find how the cluster differs from the map `tree`, and the calls that end that. Nothing is deleted
+ * unless `deletes`. Returns false and fills `fault` if the tree is invalid for this cluster. The
+ * cluster may still refuse a step, which whatif.run tells beforehand.
+ *
+ * If the steps are broken off anywhere, a new plan has the rest. */
+bool definition_plan(struct arena *a, const struct value *tree,
+                     const struct cluster_answers *answers, bool deletes, struct plan *ret,
+                     struct definition_fault *fault);
+
+#endif

@@ -1,0 +1,287 @@
+/* Rehearses a plan with whatif.run. A plan that is too long for one rehearsal is cut into parts:
+ * each has some whole groups, and all steps that are about no group. */
+#include <assert.h>
+#include <stdlib.h>
+#include <time.h>
+
+#include "base/error.h"
+#include "cli/definition/commands.h"
+#include "cli/definition/tree.h"
+
+enum {
+    ITEMS_MAX = 1024, /* Of whatif.run: steps, and waits among them. */
+    WAITS_MAX = 64,
+    PART_STEPS = 512,       /* A part takes more groups while it has fewer steps than this. */
+    PART_BYTES = 512 << 10, /* Likewise: a request has a greatest size. */
+    BUSY_PAUSE_MS = 100,    /* A node rehearses for few callers at once: the others try again. */
+    BUSY_TRIES = 100,
+};
+
+/* The steps of one rehearsal; NULL stands for a wait. */
+struct part {
+    const struct step *items[ITEMS_MAX];
+    unsigned count;
+};
+
+/* ------------------------------------------------------------ one rehearsal */
+
+static void write_step(const struct step *step, struct sink *s)
+{
+    sink_map(s, step != NULL ? step->params.len + 1 : 1);
+    sink_kv_str(s, "method", step != NULL ? step->method : "wait");
+    for (uint32_t i = 0; step != NULL && i < step->params.len; i++) {
+        sink_value(s, &step->params.pairs[i].key);
+        sink_value(s, &step->params.pairs[i].value);
+    }
+}
+
+/* A node refuses a whole rehearsal if it cannot make a command of one step. */
+static bool is_about_a_step(uint32_t code)
+{
+    return code != 0 && !code_is_of_node_state(code) && code != ERROR_ACCESS_DENIED &&
+           code != RPC_S_SERVER_TOO_BUSY && code != ERROR_TIMEOUT && code != ERROR_RETRY &&
+           code != ERROR_OPERATION_ABORTED;
+}
+
+static bool is_busy(struct cli *cli, uint32_t code)
+{
+    (void)cli;
+    return code == RPC_S_SERVER_TOO_BUSY;
+}
+
+static bool is_busy_or_about_a_step(struct cli *cli, uint32_t code)
+{
+    return is_busy(cli, code) || is_about_a_step(code);
+}
+
+/* Rehearse the first `count` items. `about` NULL: do not report the refusal of a step. */
+static int run(struct cli *cli, const struct part *part, unsigned count, const char *about,
+               struct arena *a, const struct value **ret)
+{
+    for (unsigned tries = 0; tries < BUSY_TRIES; tries++) {
+        struct call call;
+
+        call_init(&call, "whatif.run", false);
+        call.explain = about == NULL ? is_busy_or_about_a_step : is_busy; /* Is not reported. */
+        sink_array(call_value(&call, "steps"), count);
+        for (unsigned i = 0; i < count; i++)
+            write_step(part->items[i], &call.to.sink);
+        int status = cli_call(cli, &call, about, a, ret);
+        if (!is_busy(cli, cli->refused))
+            return status;
+        nanosleep(&(struct timespec){.tv_nsec = BUSY_PAUSE_MS * 1000000L}, NULL);
+    }
+    cli_report(cli, NULL, RPC_S_SERVER_TOO_BUSY, "the node is busy with other rehearsals",
+               "try again, or ask another node with --connect");
+    return CLI_FAILED;
+}
+
+static const char *step_about(struct cli *cli, const struct planned *p, const struct step *step)
+{
+    if (step == NULL)
+        return p->path;
+    return arena_printf(&cli->arena, "%s: %s", planned_place(cli, p, step->name),
+                        planned_object(cli, step->noun, step->name));
+}
+
+/* Report the step for which the whole rehearsal was refused: the last of the shortest beginning
+ * that is refused. */
+static int report_culprit(struct cli *cli, const struct planned *p, const struct part *part,
+                          struct arena *a)
+{
+    unsigned accepted = 0, refused = part->count;
+    const struct value *answer;
+
+    assert(refused > 0);
+    while (refused - accepted > 1) {
+        unsigned middle = (accepted + refused) / 2;
+        int status = run(cli, part, middle, NULL, a, &answer);
+
+        if (status != CLI_DONE && !is_about_a_step(cli->refused))
+            return status;
+        *(status == CLI_DONE ? &accepted : &refused) = middle;
+    }
+    int status = run(cli, part, refused, step_about(cli, p, part->items[refused - 1]), a, &answer);
+    if (status == CLI_DONE)
+        cli_report(cli, p->path, ERROR_RETRY, "the cluster has changed meanwhile", "try again");
+    return status == CLI_DONE ? CLI_FAILED : status;
+}
+
+static int take_replies(struct cli *cli, struct planned *p, const struct part *part,
+                        const struct value *answer)
+{
+    struct value replies = tree_array_at(answer, "replies");
+    struct arena *a = &cli->arena;
+
+    for (unsigned i = 0; i < part->count && i < replies.len; i++) {
+        const struct value *reply = &replies.items[i];
+        const char *detail = tree_text_at(reply, "detail");
+        const struct step *step = part->items[i];
+        uint32_t code = (uint32_t)value_number(reply, "code");
+
+        if (step == NULL || code == 0 || code == ERROR_IO_PENDING ||
+            code == ERROR_CLUSTER_GROUP_QUEUED)
+            continue;
+        if (code == ERROR_RESOURCE_PROPERTIES_STORED) {
+            tree_put(a, &p->deferred, step->name, tree_bool(true));
+            continue;
+        }
+        cli_report(cli, step_about(cli, p, step), code,
+                   arena_printf(a, "%s would be refused: %s%s%s", step->method,
+                                tree_text_at(reply, "message"), detail[0] != '\0' ? ": " : "",
+                                detail),
+                   NULL);
+        return CLI_FAILED;
+    }
+    return CLI_DONE;
+}
+
+static bool is_affected(const struct value *group)
+{
+    return strcmp(tree_text_at(group, "state_before"), tree_text_at(group, "state")) != 0 ||
+           strcmp(tree_text_at(group, "owner_before"), tree_text_at(group, "owner")) != 0 ||
+           tree_text_at(group, "wait")[0] != '\0';
+}
+
+static void take_effects(struct cli *cli, struct planned *p, const struct value *answer)
+{
+    static const char *const fields[] = {"name",  "state_before", "owner_before",
+                                         "state", "owner",        "wait"};
+    struct value groups = tree_array_at(answer, "groups"), of_earlier_parts = p->effects;
+
+    for (uint32_t i = 0; i < groups.len; i++) {
+        const struct value *g = &groups.items[i];
+        struct value effect = TREE_MAP;
+
+        if (!is_affected(g) ||
+            tree_find_sorted(&of_earlier_parts, tree_text_at(g, "name")).type != VALUE_NIL)
+            continue;
+        for (size_t k = 0; k < sizeof fields / sizeof fields[0]; k++) {
+            const char *text = tree_text_at(g, fields[k]);
+
+            tree_put(&cli->arena, &effect, fields[k],
+                     tree_text(text[0] != '\0' ? arena_printf(&cli->arena, "%s", text) : NULL));
+        }
+        tree_put(&cli->arena, &p->effects, tree_text_at(&effect, "name"), effect);
+    }
+    tree_sort(&p->effects);
+}
+
+/* A node checks an address against the networks as they are, not as earlier steps leave them. */
+static bool is_misjudged(const struct part *part, uint32_t code)
+{
+    if (code != ERROR_CLUSTER_NETWORK_NOT_FOUND && code != ERROR_CLUSTER_INVALID_NETWORK)
+        return false;
+    for (unsigned i = 0; i < part->count; i++)
+        if (part->items[i] != NULL && strcmp(part->items[i]->noun, "network") == 0)
+            return true;
+    return false;
+}
+
+static int rehearse_part(struct cli *cli, struct planned *p, const struct part *part)
+{
+    const struct value *answer;
+    struct arena a = {0}; /* An answer may have megabytes. */
+    int status = run(cli, part, part->count, NULL, &a, &answer);
+
+    if (status == CLI_DONE) {
+        status = take_replies(cli, p, part, answer);
+        take_effects(cli, p, answer);
+    } else if (is_misjudged(part, cli->refused)) {
+        p->is_rehearsed = false;
+        status = CLI_DONE;
+    } else if (is_about_a_step(cli->refused)) {
+        status = report_culprit(cli, p, part, &a);
+    }
+    arena_release(&a);
+    return status;
+}
+
+/* ------------------------------------------------------------------- parts */
+
+static int by_group(const void *a, const void *b)
+{
+    const char *left = (*(const struct step *const *)a)->group;
+    const char *right = (*(const struct step *const *)b)->group;
+
+    return strcmp(left != NULL ? left : "", right != NULL ? right : "");
+}
+
+static size_t step_bytes(const struct step *step)
+{
+    struct bytes encoded = BYTES_INIT;
+    struct msgpack_sink m;
+
+    msgpack_sink_init(&m, &encoded);
+    write_step(step, &m.sink);
+    size_t len = encoded.len;
+    bytes_release(&encoded);
+    return len;
+}
+
+/* Get the number of its part for each step; that of a step without a group means nothing. */
+static unsigned *number_parts(struct arena *a, const struct plan *plan, unsigned *ret_count)
+{
+    const struct step **order = arena_alloc(a, plan->step_count * sizeof(struct step *));
+    unsigned *numbers = arena_alloc(a, plan->step_count * sizeof *numbers);
+    unsigned number = 0, steps = 0;
+    size_t bytes = 0;
+
+    for (unsigned i = 0; i < plan->step_count; i++)
+        order[i] = &plan->steps[i];
+    qsort(order, plan->step_count, sizeof(struct step *), by_group);
+    for (unsigned i = 0; i < plan->step_count; i++) {
+        if (i > 0 && (steps >= PART_STEPS || bytes >= PART_BYTES) &&
+            order[i]->group != order[i - 1]->group) {
+            number++;
+            steps = 0;
+            bytes = 0;
+        }
+        numbers[order[i] - plan->steps] = number;
+        steps++;
+        bytes += step_bytes(order[i]);
+    }
+    *ret_count = number + 1;
+    return numbers;
+}
+
+/* Returns false if not all steps of the part fit. */
+static bool fill_part(struct part *part, const struct plan *plan, const unsigned numbers[],
+                      unsigned number)
+{
+    unsigned turn = 0, waits = 0;
+
+    part->count = 0;
+    for (unsigned i = 0; i < plan->step_count; i++) {
+        const struct step *step = &plan->steps[i];
+
+        if (step->group != NULL && numbers[i] != number)
+            continue;
+        if (part->count + 2 > ITEMS_MAX || (step->turn != turn && waits++ == WAITS_MAX))
+            return false;
+        if (step->turn != turn)
+            part->items[part->count++] = NULL;
+        turn = step->turn;
+        part->items[part->count++] = step;
+    }
+    return true;
+}
+
+int plan_rehearse(struct cli *cli, struct planned *p)
+{
+    int status = CLI_DONE;
+    struct part part;
+    unsigned count;
+
+    p->effects = p->deferred = TREE_MAP;
+    p->is_rehearsed = true;
+    if (p->plan.step_count == 0)
+        return CLI_DONE;
+    const unsigned *numbers = number_parts(&cli->arena, &p->plan, &count);
+    for (unsigned i = 0; status == CLI_DONE && i < count; i++) {
+        p->is_rehearsed &= fill_part(&part, &p->plan, numbers, i);
+        status = rehearse_part(cli, p, &part);
+    }
+    tree_sort(&p->deferred);
+    return status;
+}

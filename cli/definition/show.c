@@ -1,0 +1,151 @@
+/* Shows a plan, to people and as JSON. */
+#include "cli/definition/commands.h"
+#include "cli/definition/tree.h"
+#include "cli/output.h"
+
+static const struct {
+    const char *sign, *word;
+    enum style style;
+} kinds[] = {[DIFFERENCE_NEW] = {"+", "create", STYLE_GOOD},
+             [DIFFERENCE_CHANGED] = {"~", "change", STYLE_BUSY},
+             [DIFFERENCE_DELETED] = {"-", "delete", STYLE_BAD},
+             [DIFFERENCE_KEPT] = {"?", "keep", STYLE_PLAIN}};
+
+static bool is_deferred(const struct planned *p, const struct difference *d)
+{
+    return d->runs && tree_find_sorted(&p->deferred, d->name).type != VALUE_NIL;
+}
+
+static const char *value_text(struct arena *a, const struct value *v)
+{
+    struct bytes text = BYTES_INIT;
+    const char *clean;
+
+    if (v->type == VALUE_NIL)
+        return "(none)";
+    toml_write_value(v, &text);
+    clean = text_clean(a, (const char *)text.data, text.len);
+    bytes_release(&text);
+    return clean;
+}
+
+static const char *remark(const struct planned *p, const struct difference *d)
+{
+    if (d->kind == DIFFERENCE_KEPT)
+        return ": kept; --delete would delete it";
+    if (d->kind == DIFFERENCE_DELETED && d->runs)
+        return ": it runs, and is stopped first";
+    return is_deferred(p, d) ? ": in force when it is next started" : "";
+}
+
+static void print_difference(struct cli *cli, const struct planned *p, const struct difference *d)
+{
+    struct arena a = {0};
+    const char *name = d->group != NULL ? arena_printf(&a, "%s/%s", d->group, d->name) : d->name;
+    const char *head =
+        arena_printf(&a, "%s %s", kinds[d->kind].sign, planned_object(cli, d->noun, name));
+
+    fprintf(cli->io->out, "%s%s\n",
+            style_text(cli, &a, kinds[d->kind].style, text_clean(&a, head, strlen(head))),
+            remark(p, d));
+    for (uint32_t i = 0; i < d->settings.len; i++) {
+        const struct value *setting = &d->settings.items[i];
+
+        fprintf(cli->io->out, "    %s = ", text_field(&a, setting, "name"));
+        if (d->kind != DIFFERENCE_NEW)
+            fprintf(cli->io->out, "%s -> ", value_text(&a, value_get(setting, "from")));
+        fprintf(cli->io->out, "%s\n", value_text(&a, value_get(setting, "to")));
+    }
+    arena_release(&a);
+}
+
+static const char *place_text(struct arena *a, const struct value *effect, const char *state,
+                              const char *owner)
+{
+    if (tree_text_at(effect, state)[0] == '\0')
+        return NULL;
+    return arena_printf(a, "%s on %s", text_field(a, effect, state), text_field(a, effect, owner));
+}
+
+static void print_effects(struct cli *cli, const struct value *effects)
+{
+    static const struct column columns[] = {{.title = "GROUP"},
+                                            {.title = "BEFORE"},
+                                            {.title = "AFTER"},
+                                            {.title = "WAITS FOR", .optional = true}};
+    struct arena *a = &cli->arena;
+    struct table t;
+
+    if (effects->len == 0)
+        return;
+    fputc('\n', cli->io->out);
+    table_init(&t, a, columns, 4);
+    for (uint32_t i = 0; i < effects->len; i++) {
+        const struct value *e = &effects->pairs[i].value;
+
+        table_add(&t, text_field(a, e, "name"));
+        table_add(&t, place_text(a, e, "state_before", "owner_before"));
+        table_add_styled(&t, place_text(a, e, "state", "owner"),
+                         style_of_state(text_field(a, e, "state")));
+        table_add(&t, text_field(a, e, "wait"));
+    }
+    table_print(&t, cli);
+    table_release(&t);
+}
+
+void plan_print(struct cli *cli, const struct planned *p)
+{
+    unsigned counts[DIFFERENCE_KEPT + 1] = {0};
+    FILE *out = cli->io->out;
+
+    if (p->plan.difference_count == 0)
+        return;
+    for (unsigned i = 0; i < p->plan.difference_count; i++) {
+        print_difference(cli, p, &p->plan.differences[i]);
+        counts[p->plan.differences[i].kind]++;
+    }
+    print_effects(cli, &p->effects);
+    fprintf(out, "\n%u to create, %u to change, %u to delete", counts[DIFFERENCE_NEW],
+            counts[DIFFERENCE_CHANGED], counts[DIFFERENCE_DELETED]);
+    if (counts[DIFFERENCE_KEPT] > 0)
+        fprintf(out, ", %u kept", counts[DIFFERENCE_KEPT]);
+    fputc('\n', out);
+    if (!p->is_rehearsed)
+        fputs("! not all steps could be rehearsed: the cluster may still refuse one\n", out);
+}
+
+/* The parameters of steps are left out: they may hold secrets. */
+int plan_print_json(struct cli *cli, const struct planned *p, bool applied)
+{
+    struct value document = TREE_MAP, differences = TREE_ARRAY, steps = TREE_ARRAY;
+    struct value groups = TREE_ARRAY;
+    struct arena *a = &cli->arena;
+
+    for (unsigned i = 0; i < p->plan.difference_count; i++) {
+        const struct difference *d = &p->plan.differences[i];
+        struct value map = TREE_MAP;
+
+        tree_put(a, &map, "action", tree_text(kinds[d->kind].word));
+        tree_put(a, &map, "object", tree_text(d->noun));
+        tree_put(a, &map, "name", tree_text(d->name));
+        tree_put(a, &map, "group", tree_text(d->group));
+        tree_put(a, &map, "settings", d->settings);
+        tree_put(a, &map, "at_next_start", tree_bool(is_deferred(p, d)));
+        tree_append(a, &differences, map);
+    }
+    for (unsigned i = 0; i < p->plan.step_count; i++) {
+        struct value map = TREE_MAP;
+
+        tree_put(a, &map, "method", tree_text(p->plan.steps[i].method));
+        tree_put(a, &map, "name", tree_text(p->plan.steps[i].name));
+        tree_append(a, &steps, map);
+    }
+    for (uint32_t i = 0; i < p->effects.len; i++)
+        tree_append(a, &groups, p->effects.pairs[i].value);
+    tree_put(a, &document, "differences", differences);
+    tree_put(a, &document, "steps", steps);
+    tree_put(a, &document, "groups", groups);
+    tree_put(a, &document, "rehearsed", tree_bool(p->is_rehearsed));
+    tree_put(a, &document, "applied", tree_bool(applied));
+    return json_print_value(cli, &document);
+}

@@ -1,0 +1,316 @@
+"""`export`, `plan` and `apply` (docs/definitions.md), on real nodes."""
+import concurrent.futures
+import json
+import os
+import re
+import subprocess
+import tomllib
+
+import pytest
+
+from harness import BIN, ROOMY_LEASE_MS, TOP, Client, Cluster, Refused
+
+AGENT = """#!/bin/sh
+[ "$1" = meta-data ] && cat <<'END'
+<resource-agent name="Thing"><parameters>
+<parameter name="state"><content type="string"/></parameter>
+<parameter name="port"><content type="integer" default="1"/></parameter>
+</parameters><actions><action name="stop" timeout="7s"/></actions></resource-agent>
+END
+"""
+ODD = 'Büro "a.b" [c]\\'
+
+
+class Site:
+    def __init__(self, cluster):
+        self.cluster = cluster
+        self.client = Client(cluster)
+
+    def run(self, *args, text="", status=0):
+        data = text if isinstance(text, bytes) else text.encode()
+        done = subprocess.run([BIN / "holdfast", "--socket", self.cluster.socket("n1"), *args],
+                              input=data, capture_output=True, timeout=120)
+        out = (done.stdout + done.stderr).decode() if status else done.stdout.decode()
+        assert done.returncode == status, (args, done.stdout.decode(), done.stderr.decode())
+        return out
+
+    def change(self, method, **params):
+        assert self.client.change(method, **params) in (0, 997, 5024), (method, params)
+
+    def apply(self, text, *options):
+        """Also asserts that one apply is enough."""
+        out = self.run("apply", "-", "--wait", *options, text=text)
+        assert self.run("plan", "-", *options, text=text) == ""
+        return out
+
+    def plan(self, text, *options):
+        return json.loads(self.run("plan", "-", "--json", *options, text=text, status=5))
+
+    def states(self, group):
+        return {r["name"]: r["state"] for r in self.client.group(group)["resources"]}
+
+    def objects(self):
+        return self.client.ask("cluster.digest")["objects"]
+
+
+@pytest.fixture(scope="module")
+def new_site(tmp_path_factory):
+    root = tmp_path_factory.mktemp("ocf")
+    agent = root / "resource.d/test/Thing"
+    agent.parent.mkdir(parents=True)
+    agent.write_text(AGENT)
+    agent.chmod(0o755)
+    with pytest.MonkeyPatch.context() as patch:
+        patch.setenv("OCF_ROOT", str(root))
+        yield lambda: Cluster(2, lease_ms=ROOMY_LEASE_MS)
+
+
+@pytest.fixture(scope="module")
+def site(new_site):
+    with new_site() as cluster:
+        site = Site(cluster)
+        yield site
+        site.client.close()
+
+
+def fill(site):
+    """Sets something of everything, by calls."""
+    site.change("cluster.set", properties={"UtcOffset": "-90", "QuarantineThreshold": 0})
+    site.change("node.set", name="n2", properties={"Site": "east", "Capacities": ["ram=8"]})
+    site.change("network.rename", name="127.0.0.0/8", new_name="inner")
+    site.change("network.set", name="inner", properties={"Description": "two\nlines\x1b"})
+    site.change("fence.create", name="pdu", force=True, properties={
+        "agent": "fence_none", "password": "file:/etc/pdu", "FenceTimeout": 30000})
+    site.change("fence.level", name="n2", level=2, devices=["pdu:1", "pdu:2"])
+    site.change("group.create", name=ODD, preferred=["n2", "n1"],
+                properties={"Priority": 3000, "Needs": ["ram=2"], "FailbackWindowStart": 3})
+    for name, kind, properties in [
+            ("ip", "address", {"Address": "127.9.9.9", "Network": "inner"}),
+            ("disk", "filesystem", {"Type": "ext4", "StopTimeout": 5000}),
+            ("agent", "ocf:test:Thing", {"state": "/run/x", "port": 80, "TerminateBudget": 0}),
+            ("plain agent", "ocf:test:Thing", {}),
+            ("unit", "systemd:nginx", {"Secrets": ["key=file:/etc/key"]}),
+            ("app", "process", {"CommandLine": "echo '\"\\'", "StopCommand": "true",
+                                "Environment": ["A=" + "a" * 99, "B=é"], "RestartDelay": 1500})]:
+        site.change("resource.create", name=name, group=ODD, type=kind, properties=properties)
+    for kind in site.client.ask("type.list"):
+        if not kind["member_of"] and not kind["family"]:
+            site.change("resource.create", name=f"a {kind['alias']}", group=ODD, type=kind["name"])
+    site.change("resource.dependencies", name="app", expression="([ip] or [unit]) and [disk]")
+    site.change("resource.set", name="ip", possible=["n2"])
+    site.change("resource.set", name="unit", possible=["n1"])
+    site.change("resource.remove_owner", name="unit", node="n1")
+    site.change("group.create", name="mixed")
+    for name in ("runs", "rests", "above"):
+        site.change("resource.create", name=name, group="mixed", type="dummy")
+    site.change("resource.depend", name="above", on="rests")
+    site.run("group", "online", "mixed", "--wait")
+    site.run("resource", "offline", "rests", "--wait")
+
+
+def settings(site):
+    """What the calls show of all that fill() sets, without the help of `export`."""
+    def of(answer, *keys):
+        properties = {k: str(v) for k, v in answer["properties"].items() if k != "DefaultOwner"}
+        return [properties, *(answer[k] for k in keys)]
+
+    ask = site.client.ask
+    return (of(ask("cluster.get")), {n["name"]: of(n) for n in ask("node.list")},
+            of(ask("network.get", name="inner")), ask("fence.list")["devices"][0]["parameters"],
+            {n["name"]: n["levels"] for n in ask("fence.list")["nodes"]},
+            {g: of(ask("group.get", name=g), "preferred", "persistent") for g in (ODD, "mixed")},
+            {r["name"]: of(r, "group", "type", "expression", "possible", "persistent", "state")
+             for r in ask("resource.list")})
+
+
+def test_an_export_restores_the_cluster(site, new_site):
+    fill(site)
+    text = site.run("export")
+    assert site.run("plan", "-", text=text) == ""
+    tree = tomllib.loads(text)
+    assert tree == json.loads(site.run("export", "--json"))
+    assert tree["cluster"] == {"QuarantineThreshold": "never", "UtcOffset": "-90min"}
+    assert tree["group"][ODD]["resource"]["plain agent"] == {"type": "ocf:test:Thing"}
+    one_group = tomllib.loads(site.run("export", "MIXED"))
+    assert one_group == {"group": {"mixed": tree["group"]["mixed"]}}
+    with new_site() as cluster:
+        empty = Site(cluster)
+        # No machine of a test has a fence agent, which only --force excuses.
+        empty.change("fence.create", name="pdu", force=True, properties={"agent": "fence_none"})
+        empty.apply(text)
+        assert empty.run("export") == text
+        assert settings(empty) == settings(site)
+        assert not [e for e in empty.client.ask("events.list", limit=1000)
+                    if e["name"] == "rests" and e["to"] == "OnlinePending"]
+        empty.client.close()
+
+
+def test_the_example_of_the_manual_is_valid(site):
+    page = (TOP / "docs/definitions.md").read_text()
+    assert site.plan(re.search(r"```toml\n(.*?)```", page, re.S)[1])["differences"]
+
+
+def test_a_plan_tells_differences_and_effects_and_changes_nothing(site):
+    first = """[node.n1]\nCapacities = ["seats=1"]
+        [group.low]\nstate = "online"\nNeeds = ["seats=1"]\nPriority = "low"
+        resource.l = {type = "dummy", possible = ["n1"]}\n"""
+    site.apply(first)
+    second = first.replace('Priority = "low"', "").replace('possible', 'OnlineDelay = 1, possible')
+    second += """[group.high]\nstate = "online"\nNeeds = ["seats=1"]\nPriority = 3000
+        resource.h = {type = "dummy", possible = ["N1"]}\n"""
+    before = site.objects()
+    out = site.run("plan", "-", text=second, status=5)
+    assert site.objects() == before
+    assert '~ group low\n    Priority = "low" -> "medium"\n' in out
+    assert "~ resource low/l: in force when it is next started\n" in out
+    assert re.search(r"\nlow +Online on n1 +Offline on n1", out), out
+    assert re.search(r"\nhigh +- +Online on n1", out), out
+    site.apply(second)
+    assert site.states("high") == {"h": "Online"} and site.states("low") == {"l": "Offline"}
+    assert site.run("plan", "-", text=site.run("export")) == ""
+
+
+def test_nothing_is_deleted_without_the_option(site):
+    site.apply("""[group.d]\nstate = "online"\nresource.old.type = "dummy"
+        resource.top = {type = "dummy", needs = ["old"]}""")
+    since_ms = site.client.ask("resource.get", name="top")["since_ms"]
+    text = """[group.d]\nstate = "online"\nresource.new = {type = "dummy", OnlineDelay = 50}
+        resource.top = {type = "dummy", needs = "[NEW]"}"""
+    assert [s["method"] for s in site.plan(text, "--delete")["steps"]] == [
+        "resource.create", "resource.online", "resource.dependencies", "resource.offline",
+        "resource.delete"]
+    assert "? resource d/old: kept" in site.run("apply", "-", "--wait", text=text)
+    assert site.states("d") == {"old": "Online", "new": "Online", "top": "Online"}
+    site.apply(text, "--delete")
+    assert site.states("d") == {"new": "Online", "top": "Online"}
+    assert site.client.ask("resource.get", name="top")["since_ms"] == since_ms, "not interrupted"
+    site.apply("""[group.d]\nstate = "offline"\nresource.new = {type = "dummy", needs = "[top]"}
+        resource.top.type = "dummy" """)
+    site.run("apply", "-", text='group.d.state = "absent"')
+    assert site.states("d") == {"new": "Offline", "top": "Offline"}
+    site.run("group", "online", "d")
+    site.apply('group.d.state = "absent"', "--delete")
+    assert "d" not in [g["name"] for g in site.client.ask("group.list")]
+
+
+def test_a_resource_runs_on_while_its_provider_is_exchanged(site):
+    def text(old, new, needs):
+        return f"""[group.x]\nstate = "online"\nresource.x1 = {{type = "dummy", state = "{old}"}}
+            resource.x2 = {{type = "dummy", state = "{new}"}}
+            resource.x3 = {{type = "dummy", needs = "{needs}"}}"""
+
+    site.apply(text("online", "offline", "[x1]"))
+    since_ms = site.client.ask("resource.get", name="x3")["since_ms"]
+    site.apply(text("offline", "online", "[x2]"))
+    assert site.states("x") == {"x1": "Offline", "x2": "Online", "x3": "Online"}
+    assert site.client.ask("resource.get", name="x3")["since_ms"] == since_ms
+
+
+def test_a_mask_keeps_its_secret(site, tmp_path):
+    text = f"""[group.s]\n[group.s.resource.s]\ntype = "process"\nOneShot = true
+        CommandLine = 'cat "$CREDENTIALS_DIRECTORY"/* >{tmp_path}/seen'
+        Secrets = ["a=hunter2", "b=first"]"""
+    shown = site.run("plan", "-", "--json", text=text, status=5) + site.run("apply", "-", text=text)
+    exported = site.run("export", "s")
+    assert "hunter2" not in shown + exported and '["a=********", "b=********"]' in exported
+    assert site.run("plan", "-", text=exported) == ""
+    assert "keeps the secret c as it is, but there is none" in site.run(
+        "apply", "-", text=exported.replace('"b=', '"c='), status=1)
+    site.run("apply", "-", "--wait",
+             text=exported.replace("b=********", "b=second").replace('"offline"', '"online"'))
+    assert (tmp_path / "seen").read_text() == "hunter2second"
+
+
+GOOD = '[cluster]\nDescription = "x"\n[group.good.resource.fine]\ntype = "dummy"\n'
+
+
+@pytest.mark.parametrize("wrong, words", [
+    ("RestartDelay = 30s", "put a text in quotes"),
+    ("RestartDelai = 1", "did you mean `RestartDelay`?"),
+    ("PendingTimeout = 1", "PendingTimeout must be from 10"),
+    ('needs = "[gone]"', "fine needs gone, which is no resource"),
+    ('needs = "[fine]"', "fine needs itself"),
+    ('possible = ["n9"]', "the cluster has no node n9"),
+    ('state = "absent"', 'state must be "online" or "offline"'),
+    ("[group.GOOD]", "is defined twice"),
+    ("[group.a.b]", "put a name in quotes if it has a dot"),
+    ("[groups.a]", "a definition has no `groups`"),
+    ("[group.a.resource.r]", "resource r has no type"),
+    ('[group.a]\nresource.r.type = "ocf:test:None"', "there is no resource type"),
+    ('[group.a]\nresource.r = {type = "ocf:test:Thing", prot = 1}', 'no property "prot"'),
+    ('[group.a]\nresource.taken.type = "dummy"', "resource taken is in group holder"),
+    ('[group.holder]\nresource.taken.type = "vm"', "which cannot change"),
+    ('[group]\na.Needs = ["ram"]', "group a: group.create would be refused"),
+    ('[group.a]\nresource.r = {type = "address", Network = "x"}', "resource r: no such network"),
+])
+def test_an_invalid_file_changes_nothing(site, tmp_path, wrong, words):
+    site.run("apply", "-", text='group.holder.resource.taken.type = "dummy"')
+    path = tmp_path / "wrong.toml"
+    path.write_bytes(("\ufeff" + GOOD + wrong).replace("\n", "\r\n").encode())
+    index = site.client.ask("events.list", limit=1)[0]["index"]
+    out = site.run("apply", path, status=1)
+    line = (GOOD + wrong).count("\n") + 1
+    assert out.startswith(f"holdfast: {path}:{line}: ") and words in out, out
+    assert not [e for e in site.client.ask("events.list", since=index)
+                if e["command"].endswith(("-set", "-create"))]
+
+
+def test_no_text_is_no_definition(site, tmp_path):
+    assert "it defines nothing" in site.run("apply", "-", status=1)
+    assert "cannot be read: Is a directory" in site.run("plan", tmp_path, status=1)
+    assert "not UTF-8" in site.run("plan", "-", text=GOOD.encode("utf-16"), status=1)
+
+
+def test_apply_goes_on_where_it_was_broken_off(site, tmp_path):
+    site.apply('[group.i]\nstate = "online"\nresource.i0.type = "dummy"')
+    text = f"""[group.i]\nstate = "online"
+        resource.i0.type = "dummy"\nresource.i2.type = "dummy"
+        [group.i.resource.i1]\ntype = "process"
+        CommandLine = "exec sleep 600"\nReadyCommand = "test -e {tmp_path}/ready" """
+    out = site.run("apply", "-", "--timeout", f"{ROOMY_LEASE_MS or 1000}ms", text=text, status=4)
+    assert "3 of 4 steps are done" in out
+    assert site.states("i") == {"i0": "Online", "i1": "OnlinePending", "i2": "Offline"}
+    assert site.plan(text)["steps"] == [{"method": "resource.online", "name": "i2"}]
+    (tmp_path / "ready").touch()
+    site.apply(text)
+    assert set(site.states("i").values()) == {"Online"}
+
+
+def test_waiting_tells_of_a_start_that_fails(site):
+    out = site.run("apply", "-", "--wait", status=1, text="""[group.f]\nstate = "online"
+        resource.f = {type = "dummy", FailOnline = 1, RestartAction = "none"}""")
+    assert "group f: all is set, but it is Failed and not Online" in out
+
+
+def test_a_plan_longer_than_one_rehearsal_is_rehearsed_whole(site):
+    text = "".join(f'[group.m{i:04}]\nresource.m{i}.type = "dummy"\n' for i in range(700))
+    plan = site.plan(text)
+    assert plan["rehearsed"] and len(plan["steps"]) == 1400 and len(plan["groups"]) == 700
+    assert "standard input:1401: group z: " in site.run(
+        "apply", "-", text=text + '[group.z]\nNeeds = ["ram"]', status=1)
+    assert not site.client.ask("group.list", prefix="m0")
+
+
+def test_more_callers_may_plan_than_a_node_rehearses_at_once(site):
+    with concurrent.futures.ThreadPoolExecutor(8) as pool:
+        assert all(plan["rehearsed"] for plan in pool.map(site.plan, [GOOD] * 8))
+
+
+def test_a_rehearsal_has_limits(site):
+    wait, step = {"method": "wait"}, {"method": "group.set", "name": "none"}
+    assert len(site.client.ask("whatif.run", steps=[wait] * 64 + [step] * 960)["replies"]) == 1024
+    for steps in ([wait] * 65, [step] * 1025):
+        with pytest.raises(Refused, match="1 to 1024 calls"):
+            site.client.ask("whatif.run", steps=steps)
+
+
+def test_a_reader_may_export_and_plan(site, tmp_path):
+    def as_reader(*args):
+        return subprocess.run([BIN / "holdfast", *args], input=GOOD, text=True, capture_output=True,
+                              env=dict(os.environ, HOLDFAST_LOGINS=str(tmp_path)))
+
+    assert as_reader("login", site.cluster.invite("user", "reader", "--read")).returncode == 0
+    there = ("--connect", f"127.0.0.1:{site.cluster.port('n1')}")
+    assert as_reader(*there, "export").stdout == site.run("export")
+    assert as_reader(*there, "plan", "-").returncode == 5
+    assert "ERROR_ACCESS_DENIED" in as_reader(*there, "apply", "-").stderr
