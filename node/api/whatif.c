@@ -2,7 +2,7 @@
  * (groupmgr/rehearse.h) on a copy of the state. The copy has all changes that the cluster made
  * before the request came.
  *
- *   request -> barrier -> fork -> the copy's bytes -> another thread: play -> answer
+ *   request -> barrier -> commands -> fork -> the copy's bytes -> another thread: play -> answer
  *
  * A forked copy of this process writes the bytes (base/forked.h). The thread uses only those bytes
  * and its own struct whatif. */
@@ -11,6 +11,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/clock.h"
 #include "base/error.h"
 #include "base/forked.h"
 #include "base/log.h"
@@ -21,6 +22,7 @@
 #include "net/msgpack.h"
 #include "node/api/build.h"
 #include "node/api/handlers.h"
+#include "node/api/held.h"
 #include "node/api/private.h"
 #include "node/api/rights.h"
 #include "node/relay.h"
@@ -31,6 +33,7 @@ enum {
     WAITS_MAX = 64,     /* Waits among them: each looks at all resources. */
     CHANGES_MAX = 4000, /* Changes in an answer of at most 4 MiB; more are only counted. */
     REHEARSALS_MAX = 2, /* At once: each takes a thread, and the memory of a copy. */
+    TURN_MS = 10,       /* For building commands in one turn of the loop. */
     CHANGES_BYTES_MAX = 2 << 20,
     STATE_BYTES_MAX = 1 << 30,
 };
@@ -50,7 +53,10 @@ struct whatif {
     const struct method *method;
     struct rpc_request *request;
     uint64_t horizon_ms;
-    struct bytes steps;    /* The calls, as they came. */
+    struct held *held;
+    const struct value *steps; /* The calls, as they came. Borrows from `held`. */
+    struct bytes *built;       /* Their commands, each encoded by itself. */
+    uint32_t built_count;
     struct forked *forked; /* Writes the copy of the state; NULL: no process could be forked, */
     struct bytes state;    /* and the copy is here. */
     struct bytes commands; /* The calls as commands: an encoded array, with nil for a wait. */
@@ -70,7 +76,10 @@ struct whatif {
 
 static void whatif_free(struct whatif *w)
 {
-    bytes_release(&w->steps);
+    held_free(w->held);
+    for (uint32_t i = 0; i < w->built_count; i++)
+        bytes_release(&w->built[i]);
+    free(w->built);
     bytes_release(&w->state);
     bytes_release(&w->commands);
     bytes_release(&w->changes);
@@ -411,23 +420,46 @@ static bool is_wait(const struct value *step)
     return value_is_str(value_get(step, "method"), "wait") && step->len == 1;
 }
 
-static uint32_t build_commands(struct whatif *w)
+static uint32_t build_at(struct whatif *w, uint32_t i)
 {
-    struct arena a = {0};
     struct msgpack_sink m;
-    const struct value *list;
-    uint32_t code = msgpack_read(w->steps.data, w->steps.len, &a, &list);
 
+    bytes_clear(&w->built[i]);
+    msgpack_sink_init(&m, &w->built[i]);
+    if (!is_wait(&w->steps->items[i]))
+        return build_step(w, &w->steps->items[i], &m.sink);
+    sink_nil(&m.sink);
+    return 0;
+}
+
+/* Build some more steps. Each looks at its resource, which may be large: all of them at once could
+ * hold the loop for longer than a lease lasts. */
+static uint32_t build_some(struct whatif *w)
+{
+    uint64_t until_ms = clock_boot_ms() + TURN_MS;
+    uint32_t code;
+
+    do {
+        code = build_at(w, w->built_count++);
+    } while (code == 0 && w->built_count < w->steps->len && clock_boot_ms() < until_ms);
+    return code;
+}
+
+/* Join the commands. `node.down` is built again: it must name the last renewal in the very state
+ * that is copied. */
+static uint32_t join_commands(struct whatif *w)
+{
+    struct msgpack_sink m;
+    uint32_t code = 0;
+
+    w->down = 0;
     msgpack_sink_init(&m, &w->commands);
-    if (code == 0)
-        sink_array(&m.sink, list->len);
-    for (uint32_t i = 0; code == 0 && i < list->len; i++) {
-        if (is_wait(&list->items[i]))
-            sink_nil(&m.sink);
-        else
-            code = build_step(w, &list->items[i], &m.sink);
+    sink_array(&m.sink, w->steps->len);
+    for (uint32_t i = 0; code == 0 && i < w->steps->len; i++) {
+        if (value_is_str(value_get(&w->steps->items[i], "method"), "node.down"))
+            code = build_at(w, i);
+        bytes_append(&w->commands, w->built[i].data, w->built[i].len);
     }
-    arena_release(&a);
     return code;
 }
 
@@ -443,12 +475,25 @@ static void whatif_prepare(uv_work_t *work)
     w->forked = forked_prepare(STATE_BYTES_MAX);
 }
 
+/* Do nothing, so that the loop has a turn for others. */
+static void whatif_pause(uv_work_t *work)
+{
+    (void)work;
+}
+
 static void whatif_begin(uv_work_t *work, int status)
 {
     struct whatif *w = work->data;
     struct api *a = w->api;
 
-    w->code = status != 0 || a->closing ? ERROR_OPERATION_ABORTED : build_commands(w);
+    w->code = status != 0 || a->closing ? ERROR_OPERATION_ABORTED : build_some(w);
+    if (w->code == 0 && w->built_count < w->steps->len) {
+        if (uv_queue_work(a->config.loop, work, whatif_pause, whatif_begin) != 0)
+            abort(); /* Fails only if it is given no function. */
+        return;
+    }
+    if (w->code == 0)
+        w->code = join_commands(w);
     if (w->code != 0) {
         forked_free(w->forked);
         a->rehearsals--;
@@ -503,7 +548,6 @@ static bool steps_fit(const struct value *steps)
 void serve_whatif(const struct request *r)
 {
     const struct value *steps = value_get_array(r->params, "steps");
-    struct msgpack_sink m;
     bool stale = false;
 
     if (!steps_fit(steps)) {
@@ -519,8 +563,9 @@ void serve_whatif(const struct request *r)
     value_get_uint(r->params, "horizon_ms", &w->horizon_ms);
     if (w->horizon_ms > horizon_ms_max)
         w->horizon_ms = horizon_ms_max;
-    msgpack_sink_init(&m, &w->steps);
-    sink_value(&m.sink, steps);
+    w->held = held_new(r);
+    w->steps = value_get_array(w->held->request.params, "steps");
+    w->built = xcalloc(steps->len, sizeof *w->built);
     value_get_bool(r->params, "stale", &stale);
     if (stale)
         whatif_read(0, w);

@@ -304,6 +304,24 @@ def test_a_rehearsal_has_limits(site):
             site.client.ask("whatif.run", steps=steps)
 
 
+def test_a_long_rehearsal_holds_no_loop(new_site):
+    lists = {"CommandLine": "true", "Environment": ["a="] * 10000,
+             "EnvironmentFiles": ["a"] * 16000,
+             "Secrets": [f"s{i:090}=x" for i in range(128)]}
+    step = {"method": "resource.set", "name": "r", "properties": {"Secrets": ["s=x"]}}
+    with new_site() as cluster:
+        client = Client(cluster)
+        assert client.change("group.create", name="g") == 0
+        assert client.change("resource.create", name="r", group="g", type="process",
+                             properties=lists) == 0
+        # The node renews its lease meanwhile, which must not undo the first step.
+        steps = [{"method": "node.down", "name": "n1"}] + [step] * 1023
+        assert {reply["code"] for reply in client.ask("whatif.run", steps=steps)["replies"]} == {0}
+        loops = [node["loop"] for node in client.ask("node.list") if node["loop"]]
+        assert loops[0]["longest"]["cpu_ms"] < 300
+        client.close()
+
+
 def test_a_reader_may_export_and_plan(site, tmp_path):
     def as_reader(*args):
         return subprocess.run([BIN / "holdfast", *args], input=GOOD, text=True, capture_output=True,
