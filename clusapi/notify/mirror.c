@@ -71,8 +71,10 @@ void mirror_remove(struct mirror *m, struct mirrored *o)
 void mirror_release(struct mirror *m)
 {
     for (const enum handle_kind *kind = mirror_kinds; *kind != HANDLE_NONE; kind++)
-        while (m->by_id[*kind] != NULL)
-            mirror_remove(m, m->by_id[*kind]);
+        for (struct mirrored *o = m->by_id[*kind], *next; o != NULL; o = next) {
+            next = o->by_id.next;
+            mirror_remove(m, o);
+        }
 }
 
 void mirror_resource_ids(const struct mirror *m, const struct value *names, struct bytes *ids)
