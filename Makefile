@@ -213,16 +213,20 @@ $(CORPORA:%=$(BUILD)/tests/fuzz-%): $(BUILD)/tests/fuzz-%: $(BUILD)/tests/fuzz/%
 	@$(if $(V),,echo "  LINK  $@")
 	$(Q)$(CC) $(LDFLAGS) -fsanitize=fuzzer -o $@ $^ $(LIBS_FUZZED)
 
-.PHONY: test tests-build
+.PHONY: toml-build
+toml-build: $(BUILD)/tests/toml-reprint
 $(BUILD)/tests/toml-reprint: $(call objects,tests/cluster/toml_reprint.c $(wildcard cli/definition/toml_*.c)) $(BASE)
 	@$(if $(V),,echo "  LINK  $@")
 	$(Q)$(CC) $(LDFLAGS) -o $@ $^ $(LIBS_BASE)
-tests-build: $(BUILD)/tests/toml-reprint
+
+.PHONY: test tests-build
 tests-build: build faults-build $(UNITS) $(addprefix $(BUILD)/tests/corpus-,$(CORPORA)) $(BUILD)/tests/play-scenarios \
-             $(BUILD)/tests/sim/sim $(BUILD)/tests/log-lives $(BUILD)/tests/bench/groupmgr chaos-build floods-build python-build
+             $(BUILD)/tests/sim/sim $(BUILD)/tests/log-lives $(BUILD)/tests/bench/groupmgr chaos-build floods-build python-build \
+             toml-build
 test:
 	@scripts/deps --tests
-	@$(MAKE) --no-print-directory -j$$(nproc) MODE=release build manuals faults-build chaos-build floods-build python-build
+	@$(MAKE) --no-print-directory -j$$(nproc) MODE=release build manuals faults-build chaos-build floods-build python-build \
+	    toml-build
 	@scripts/test
 
 # `make log-lives SEEDS=n [FROM=s]`: random histories of a log on real files.
