@@ -218,12 +218,12 @@ static void submit(void *arg)
     p.command.seq = call->seq;
     p.command.until_ms = call->until_ms;
     p.command.again = call->until_ms == 0;
-    /* As the API does, of a build that knows more levels than the first. One that knows only the
-     * first has no parameter for the wanted state. */
-    bool is_set = p.command.kind == COMMAND_GROUP_SET || p.command.kind == COMMAND_RESOURCE_SET;
-    if (d->config->functional_level > LEVEL_MIN ||
-        (is_set && p.command.settings.persistent != PERSISTENT_KEEP))
-        refused.code = cluster_level_check(replica_cluster(d->replica), &p.command, &refused);
+    /* As the API does. A build that knows only the first level passes any property on, and has no
+     * call or parameter for the rest. */
+    struct command checked = p.command;
+    if (d->config->functional_level <= LEVEL_MIN)
+        checked.settings.properties.count = 0;
+    refused.code = cluster_level_check(replica_cluster(d->replica), &checked, &refused);
     p.command.by.node = d->self;
     /* The state judges each author here: the API's own check would hide most races. */
     if (p.command.by.kind != AUTHOR_CLUSTER &&
