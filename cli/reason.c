@@ -29,7 +29,8 @@ const char *text_event(const struct cli *cli, struct arena *a, const struct valu
         return arena_printf(a, "%s  %s%s%s", object, cause,
                             text_if_known(a, ": ", text_field(a, event, "text")), by);
     if (!value_is_str(value_get(event, "object"), "node") &&
-        !value_is_str(value_get(event, "object"), "interface")) /* Its name has the node. */
+        !value_is_str(value_get(event, "object"),
+                      "interface")) /* An interface's name has the node. */
         node = text_field(a, event, "node");
     return arena_printf(
         a, "%s  %s%s%s%s%s%s", object, strcmp(from, to) != 0 ? arena_printf(a, "%s -> ", from) : "",

@@ -1,5 +1,5 @@
-/* What `export`, `plan` and `apply` share: the edge of definition.h. Functions that return an int
- * return an enum cli_exit, and have reported any failure. */
+/* The input and output of `export`, `plan` and `apply`, around the pure definition.h. Functions
+ * that return an int return an enum cli_exit, and have reported any failure. */
 #ifndef HOLDFAST_CLI_DEFINITION_COMMANDS_H
 #define HOLDFAST_CLI_DEFINITION_COMMANDS_H
 

@@ -12,7 +12,7 @@
 
 #include "base/value.h"
 
-/* What a cluster has, as the answers to calls of docs/api.md. A nil counts as an empty answer. */
+/* A cluster's objects, as the answers to calls of docs/api.md. A nil counts as an empty answer. */
 struct cluster_answers {
     struct value cluster;   /* cluster.get */
     struct value nodes;     /* node.list */
@@ -45,7 +45,7 @@ struct difference {
     /* An array of maps {name, from, to}, with values as a tree has them, and nil for none. Secrets
      * are masked. */
     struct value settings;
-    bool runs; /* It is a resource that runs now. */
+    bool runs; /* The object is a resource that runs now. */
 };
 
 /* A changing call. */

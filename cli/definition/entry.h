@@ -50,9 +50,9 @@ struct entry {
     const uint32_t *tokens; /* As in groupmgr/state/expression.h. */
     unsigned token_count;
     enum { UNSEEN, ON_THE_WAY, ORDERED } visit; /* For needs.c. */
-    bool is_blocked;                            /* It needs what is wanted offline. */
+    bool is_blocked;                            /* A provider is wanted offline. */
     bool runs;
-    bool is_unstarted; /* It was created, and nothing has started it since. */
+    bool is_unstarted; /* The resource has not been started since its creation. */
 };
 
 struct definition {

@@ -35,7 +35,7 @@ struct planner {
  * the next step is added. */
 struct value *planner_step(struct planner *p, enum phase phase, const char *method,
                            const struct entry *e);
-/* Likewise, for a step that begins an operation of the group. */
+/* Add a step that begins an operation of the group, as planner_step() does. */
 struct value *planner_operation(struct planner *p, enum phase phase, const char *method,
                                 const struct entry *e);
 /* Put the steps into their order, and number the turns. */
@@ -44,7 +44,7 @@ void planner_finish(struct planner *p);
 /* Add {name, from, to} to the array `settings`. */
 void planner_note(struct planner *p, struct value *settings, const char *name, struct value from,
                   struct value to);
-/* Likewise, unless the values are equal. Returns whether they differ. */
+/* Call planner_note() if the values differ, and return whether they do. */
 bool planner_compare(struct planner *p, struct value *settings, const char *name, struct value from,
                      struct value to);
 /* Add a difference, unless nothing is changed. */

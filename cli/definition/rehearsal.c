@@ -12,7 +12,7 @@ enum {
     ITEMS_MAX = 1024, /* Of whatif.run: steps, and waits among them. */
     WAITS_MAX = 64,
     PART_STEPS = 512,       /* A part takes more groups while it has fewer steps than this. */
-    PART_BYTES = 512 << 10, /* Likewise: a request has a greatest size. */
+    PART_BYTES = 512 << 10, /* A part's limit in bytes: a request has a greatest size. */
     BUSY_PAUSE_MS = 100,    /* A node rehearses for few callers at once: the others try again. */
     BUSY_TRIES = 100,
 };

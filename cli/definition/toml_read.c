@@ -10,7 +10,7 @@ enum origin {
     ORIGIN_PASSED, /* A table on the way to a header's: it may still get a header of its own. */
     ORIGIN_HEADER,
     ORIGIN_DOTTED, /* A table on the way to a dotted key. */
-    ORIGIN_VALUE,  /* What stands after a "=", or in an array: it is complete. */
+    ORIGIN_VALUE,  /* A value after a "=" or in an array: nothing can be added to it. */
 };
 
 struct toml_node {

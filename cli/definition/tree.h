@@ -25,7 +25,7 @@ void tree_sort(struct value *v);
 
 /* Get the value under `name`, without regard to case; nil if there is none. */
 struct value tree_find(const struct value *map, const char *name);
-/* Likewise, and fast, in a map that tree_sort() has sorted. */
+/* Do as tree_find() does, but fast, in a map that tree_sort() has sorted. */
 struct value tree_find_sorted(const struct value *map, const char *name);
 /* Get the text under `key`; "" if there is none. */
 const char *tree_text_at(const struct value *map, const char *key);
