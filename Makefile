@@ -56,6 +56,8 @@ CLUSAPI   := $(call objects,$(call sources,clusapi))
 # What properties there are and what they mean, as plain data: for the command.
 PROPERTIES := $(call objects,groupmgr/state/common_table.c groupmgr/state/common_meaning.c \
     groupmgr/state/expression.c $(TYPES_DATA))
+# The table of calls without its handlers, and the check of parameters: for holdfast-web.
+CALLS     := $(BUILD)/node/api/table_without_handlers.o $(BUILD)/node/api/check_parameters.o
 # What the client side needs of net/: no libuv.
 CLIENTNET := $(filter-out $(BUILD)/net/rpc%,$(NET))
 # What the monitor needs of net/: no GnuTLS, whose start would cost each guardian 5 ms.
@@ -111,6 +113,10 @@ $(BUILD)/clusapi.pc: clusapi/clusapi.pc.in
 	@mkdir -p $(@D)
 	$(Q)sed -e 's|@includedir@|$(CURDIR)/clusapi/include|' -e 's|@libdir@|$(CURDIR)/$(BUILD)|' $< > $@
 
+$(BUILD)/node/api/table_without_handlers.o: node/api/table.c
+	@mkdir -p $(@D)
+	@$(if $(V),,echo "  CC    $@")
+	$(Q)$(CC) $(CPPFLAGS) -DCALLS_WITHOUT_HANDLERS $(CFLAGS) -c -o $@ $<
 $(BUILD)/%.o: %.c
 	@mkdir -p $(@D)
 	@$(if $(V),,echo "  CC    $@")

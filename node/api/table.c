@@ -1,3 +1,5 @@
+/* The table of calls. It is compiled twice: for the daemon, and with CALLS_WITHOUT_HANDLERS for
+ * holdfast-web, which needs names, rights and parameters but must not link the daemon's code. */
 #include "node/api/table.h"
 
 #include <string.h>
@@ -32,13 +34,19 @@
 #define GUEST CLAIM, BYTES("proof")
 
 /* Handlers. BUILD: the call becomes a command; ANSWER: it reads the state. */
-#define BUILD_ONLY(kind, builder) .command = COMMAND_##kind, .build = build_##builder
+#ifdef CALLS_WITHOUT_HANDLERS
+#define HANDLER(function) NULL
+#else
+#define HANDLER(function) function
+#endif
+#define BUILD_ONLY(kind, builder) \
+    .is_command = true, .command = COMMAND_##kind, .build = HANDLER(build_##builder)
 #define BUILD_BY(handler, kind, builder) SERVE(handler), BUILD_ONLY(kind, builder)
 #define BUILD(kind, builder) BUILD_BY(change, kind, builder)
-#define ANSWER_BY(handler, writer) SERVE(handler), .answer = answer_##writer
+#define ANSWER_BY(handler, writer) SERVE(handler), .answer = HANDLER(answer_##writer)
 #define ANSWER(writer) ANSWER_BY(query, writer)
-#define SERVE(handler) .serve = serve_##handler
-#define HEAR(handler) .serve = hear_##handler
+#define SERVE(handler) .serve = HANDLER(serve_##handler)
+#define HEAR(handler) .serve = HANDLER(hear_##handler)
 
 #define CALL(name, right, does, handler, ...)             \
     {                                                     \

@@ -1,5 +1,6 @@
 /* The table of all calls that the API answers: the rights that they need, their parameters and
  * their handlers. dispatch.c and whatif.c use it, and a test compares docs/api.md with it.
+ * holdfast-web links it as $(CALLS) of the Makefile, in which every handler is NULL.
  *
  * A new call is a new row of table.c, and a handler in handlers.h. A new parameter goes last in its
  * row, since clients may send them by position. `make python` then renews the Python client. */
@@ -58,6 +59,8 @@ struct method {
     enum right right;
     enum { READS, CHANGES, TELLS } does; /* TELLS: it is a notification. */
     struct param params[PARAMS_MAX + 1];
+    /* The call becomes a command: it is applied once, and whatif.run can rehearse it. */
+    bool is_command;
     /* Answers the call, now or later. NULL: the call exists only as a step of whatif.run. */
     void (*serve)(const struct request *r);
     /* For calls that become a command (serve_change() and whatif.run): fill b->cmd, whose kind is
