@@ -252,7 +252,7 @@ def test_an_engine_that_waits_for_what_is_frozen_is_helped(tmp_path, monkeypatch
         exit 1""")
     tool.chmod(0o755)
     monkeypatch.setenv("PATH", f"{tmp_path}:{os.environ['PATH']}")
-    engine.unpause({"Id": "1", "Name": "/n1", "State": {"Paused": True}}, 0.05)
+    engine.unpause({"Id": "1", "Name": "/n1", "State": {"Paused": True}}, 1)
     assert state.read_text() == "THAWED"
 
 

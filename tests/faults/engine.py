@@ -137,9 +137,9 @@ def unpause(details: Details, patience: float = 5) -> None:
     is frozen, and has to be asked once more. By then it may be starting the next process."""
     for left in range(9, -1, -1):
         freezer.hold(details)  # The engine thaws only what is frozen.
+        began = time.monotonic()  # Before the timer starts: if that has fired, patience is over.
         late = threading.Timer(patience, freezer.release, (details,))
         late.start()
-        began = time.monotonic()
         try:
             run("docker", "unpause", name_of(details))
             return
@@ -148,6 +148,7 @@ def unpause(details: Details, patience: float = 5) -> None:
                 raise
         finally:
             late.cancel()
+            late.join()  # A release that is under way must not undo the next hold.
             freezer.release(details)
 
 
