@@ -51,7 +51,8 @@ HANDLERS  := $(filter-out $(patsubst %driver.c,%,$(wildcard resources/types/*/dr
 HANDLERS  := $(wildcard $(addsuffix *.c,$(HANDLERS)))
 RESOURCES := $(call objects,$(sort $(filter-out resources/driver/%,$(call sources,resources)) $(HANDLERS) $(TYPES_DATA)))
 NODE      := $(call objects,$(call sources,node))
-CLI       := $(call objects,$(call sources,cli))
+DEFINITION := $(call objects,$(call sources,definition))
+CLI       := $(call objects,$(call sources,cli)) $(DEFINITION)
 CLUSAPI   := $(call objects,$(call sources,clusapi))
 # What properties there are and what they mean, as plain data: for the command.
 PROPERTIES := $(call objects,groupmgr/state/common_table.c groupmgr/state/common_meaning.c \
@@ -208,7 +209,7 @@ CORPORA := $(patsubst tests/fuzz/corpus/%,%,$(wildcard tests/fuzz/corpus/*))
 FUZZED  := $(BUILD)/tests/fuzzed.a
 LIBS_FUZZED = -Wl,--as-needed $(LIBS_NODE) $(LIBS_NET) $(LIBS_TLS) -lexpat $(LIBS_BASE)
 $(FUZZED): $(NODE) $(CONSENSUS) $(RESOURCES) $(GROUPMGR) $(NET) $(BASE) \
-           $(call objects,$(wildcard cli/definition/toml_*.c)) \
+           $(call objects,$(wildcard definition/toml_*.c)) \
            $(call objects,tests/fuzz/fuzz.c $(addprefix resources/types/ocf/,describe.c metadata.c))
 	$(Q)rm -f $@ && $(AR) qcsT $@ $^
 $(CORPORA:%=$(BUILD)/tests/corpus-%): $(BUILD)/tests/corpus-%: \
@@ -221,7 +222,7 @@ $(CORPORA:%=$(BUILD)/tests/fuzz-%): $(BUILD)/tests/fuzz-%: $(BUILD)/tests/fuzz/%
 
 .PHONY: toml-build
 toml-build: $(BUILD)/tests/toml-reprint
-$(BUILD)/tests/toml-reprint: $(call objects,tests/cluster/toml_reprint.c $(wildcard cli/definition/toml_*.c)) $(BASE)
+$(BUILD)/tests/toml-reprint: $(call objects,tests/cluster/toml_reprint.c $(wildcard definition/toml_*.c)) $(BASE)
 	@$(if $(V),,echo "  LINK  $@")
 	$(Q)$(CC) $(LDFLAGS) -o $@ $^ $(LIBS_BASE)
 

@@ -5,6 +5,7 @@
 
 #include "base/bytes.h"
 #include "cli/cli.h"
+#include "definition/property.h"
 #include "net/msgpack.h"
 
 enum { CALL_TIMEOUT_MS = 30000 }; /* Without --timeout. */
@@ -102,8 +103,6 @@ void cli_tell_copy(struct cli *cli);
 void cli_note_outdated(struct cli *cli);
 
 /* --------------------------------------------------------------- settings */
-
-enum setting_kind { SETTING_SZ, SETTING_DWORD, SETTING_MULTI_SZ };
 
 /* One PROP=VALUE of the command line: a DWORD if VALUE is a decimal or 0x number of 32 bits,
  * otherwise a string; PROP:sz=, PROP:dword= and PROP:multi= choose the kind. */

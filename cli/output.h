@@ -5,16 +5,12 @@
 
 #include <jansson.h>
 
+#include "base/clean.h"
 #include "base/duration.h"
 #include "cli/cli.h"
 
 /* ------------------------------------------------------------------- text */
 
-/* Copy `s` to `a` as UTF-8: invalid bytes become U+FFFD, and so does NUL. text_clean() also
- * replaces control characters, which could play tricks on a terminal: line breaks and tabs become
- * blanks, the others U+FFFD. */
-const char *text_utf8(struct arena *a, const char *s, size_t len);
-const char *text_clean(struct arena *a, const char *s, size_t len);
 
 /* Get the width of `s` (clean UTF-8) on a terminal, in columns. Needs a UTF-8 locale in this thread
  * for wide characters; cli_run() sets one. */

@@ -3,103 +3,9 @@
 #include <string.h>
 
 #include "base/text.h"
-#include "groupmgr/properties.h"
 #include "resources/types/types.h"
 
 /* ----------------------------------------------------------------- tables */
-
-static void from_type(const struct type_property *p, struct property_info *ret)
-{
-    static const enum setting_kind kinds[] = {
-        [TYPE_SZ] = SETTING_SZ, [TYPE_DWORD] = SETTING_DWORD, [TYPE_MULTI_SZ] = SETTING_MULTI_SZ};
-
-    *ret = (struct property_info){.name = p->name,
-                                  .kind = kinds[p->kind],
-                                  .own = true,
-                                  .required = p->required,
-                                  .secret = p->secret,
-                                  .assignments = p->assignments,
-                                  .min = p->min,
-                                  .max = p->max,
-                                  .preset = p->default_dword,
-                                  .preset_text = p->kind == TYPE_DWORD ? "" : p->default_text,
-                                  .measure = p->measure,
-                                  .description = p->description};
-}
-
-static void from_common(const struct common_property *p, const struct common_meaning *m,
-                        struct property_info *ret)
-{
-    static const enum setting_kind kinds[] = {[PROPERTY_SZ] = SETTING_SZ,
-                                              [PROPERTY_DWORD] = SETTING_DWORD,
-                                              [PROPERTY_MULTI_SZ] = SETTING_MULTI_SZ};
-
-    *ret = (struct property_info){.name = p->name,
-                                  .kind = kinds[p->type],
-                                  .min = p->min,
-                                  .max = p->max,
-                                  .is_signed = p->is_signed,
-                                  .preset = p->preset,
-                                  .preset_text = "",
-                                  .measure = m->measure,
-                                  .description = m->text};
-}
-
-static bool object_of(const char *noun, enum object_kind *ret)
-{
-    static const struct {
-        const char *noun;
-        enum object_kind object;
-    } objects[] = {{"cluster", OBJECT_CLUSTER},
-                   {"node", OBJECT_NODE},
-                   {"network", OBJECT_NETWORK},
-                   {"group", OBJECT_GROUP},
-                   {"resource", OBJECT_RESOURCE}};
-
-    for (size_t i = 0; i < sizeof objects / sizeof objects[0]; i++) {
-        *ret = objects[i].object;
-        if (strcmp(objects[i].noun, noun) == 0)
-            return true;
-    }
-    return false;
-}
-
-bool property_at(const char *noun, const struct type *type, unsigned position,
-                 struct property_info *ret)
-{
-    unsigned own = type != NULL ? type->property_count : 0;
-    const struct common_property *p;
-    enum object_kind object;
-
-    if (strcmp(noun, "fence") == 0) {
-        p = fence_property(position);
-        if (p != NULL)
-            from_common(p, fence_meaning(p->name), ret);
-        /* `preset` is only the minimum: node/fence_agents.h. */
-        if (p != NULL && name_equal(p->name, "FenceTimeout"))
-            ret->preset_text = "what its agent says, 20 s at least";
-        return p != NULL;
-    }
-    if (!object_of(noun, &object))
-        return false;
-    if (position < own) {
-        from_type(&type->properties[position], ret);
-        return true;
-    }
-    p = common_property(object, position - own);
-    if (p != NULL)
-        from_common(p, common_meaning(object, p->name), ret);
-    return p != NULL;
-}
-
-bool property_find(const char *noun, const struct type *type, const char *name,
-                   struct property_info *ret)
-{
-    for (unsigned i = 0; property_at(noun, type, i, ret); i++)
-        if (name_equal(ret->name, name))
-            return true;
-    return false;
-}
 
 bool property_may_need_type(const char *name)
 {
@@ -155,14 +61,6 @@ const struct measure *property_instruction(const char *type)
     const struct type *t = type_find(type);
 
     return t != NULL ? &t->instruction : NULL;
-}
-
-void property_types(void (*take)(const char *name, void *data), void *data)
-{
-    for (unsigned i = 0; i < type_count(); i++) {
-        take(type_at(i)->name, data);
-        take(type_at(i)->alias, data);
-    }
 }
 
 /* -------------------------------------------------------- their values */
@@ -227,4 +125,22 @@ const struct type *properties_type(struct cli *cli)
         value_get_str(resource, "type", SIZE_MAX, &type);
     cli->quiet = quiet;
     return type != NULL ? type_find(type) : NULL;
+}
+
+const struct type *type_of_resource(struct cli *cli, const struct value *resource)
+{
+    const struct value *answer;
+    const char *name;
+    struct call call;
+
+    if (!value_get_str(resource, "type", SIZE_MAX, &name))
+        return NULL;
+    if (!type_is_member(name))
+        return type_find(name);
+    call_init(&call, "type.get", false);
+    call_str(&call, "name", name);
+    if (!cli_has(cli, OPTION_STALE)) /* Otherwise cli_call_quietly() adds it. */
+        call_true(&call, "stale");
+    answer = cli_call_quietly(cli, &call);
+    return answer != NULL ? type_of_answer(&cli->arena, answer) : type_find(name);
 }

@@ -4,34 +4,9 @@
 #ifndef HOLDFAST_CLI_PROPERTIES_H
 #define HOLDFAST_CLI_PROPERTIES_H
 
-#include "base/measure.h"
 #include "cli/call.h"
+#include "definition/property.h"
 
-struct type;
-
-struct property_info {
-    const char *name;
-    enum setting_kind kind;
-    bool own; /* Belongs to one resource type: absent until it is set. */
-    bool required;
-    bool secret;
-    bool assignments;        /* MULTI_SZ: each item is NAME=VALUE, and may have several lines. */
-    uint32_t min, max;       /* DWORD; numbers outside may be allowed if they have words. */
-    bool is_signed;          /* DWORD: may be negative, down to -max. */
-    uint32_t preset;         /* DWORD. */
-    const char *preset_text; /* The default in words, unless it is a fixed number; "": none. */
-    struct measure measure;  /* DWORD. */
-    const char *description;
-};
-
-/* Get property `position` of `noun`: "cluster", "node", "group", "resource" or "fence"; other nouns
- * have no properties. For a resource, the properties of `type` come first. If `type` is NULL, only
- * the properties common to all resources count. Returns false if `position` is past the last
- * property. */
-bool property_at(const char *noun, const struct type *type, unsigned position,
-                 struct property_info *ret);
-bool property_find(const char *noun, const struct type *type, const char *name,
-                   struct property_info *ret);
 /* Returns whether `name` is a number or a list in some resource type. The value of such a property
  * can be parsed only if the type is known. */
 bool property_may_need_type(const char *name);
@@ -43,9 +18,6 @@ const char *property_elsewhere(struct arena *a, const char *noun, const char *ve
 /* Get the words for the values that --set takes for resources of `type`. NULL if the type is
  * unknown. */
 const struct measure *property_instruction(const char *type);
-
-/* Call `take` with the name and the short name of each type. */
-void property_types(void (*take)(const char *name, void *data), void *data);
 
 /* Get the values allowed after PROP=, for help: "none|restart|failover", "never|TIME", "TEXT". */
 const char *property_values(struct arena *a, const struct property_info *info);
@@ -90,10 +62,6 @@ const char *properties_noun(const struct cli *cli);
  * the type is unknown. A member of a family is taken as its family. */
 const struct type *properties_type(struct cli *cli);
 
-/* ---------------------------------------------------------- type_answer.c */
-
-/* Get the type that an answer to type.get describes, in `a`. Its texts are clean. */
-const struct type *type_of_answer(struct arena *a, const struct value *answer);
 /* Get the type of `resource`, an answer to resource.get; NULL if it is unknown. For a member of a
  * family, the node is asked; if it has no description, the result is the family. */
 const struct type *type_of_resource(struct cli *cli, const struct value *resource);

@@ -1,7 +1,7 @@
 /* Reads from the cluster what a definition is made of, or compared with. */
 #include "base/error.h"
 #include "cli/definition/commands.h"
-#include "cli/definition/tree.h"
+#include "definition/tree.h"
 
 enum { NETWORKS_SINCE_LEVEL = 3 };
 

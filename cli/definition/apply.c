@@ -4,8 +4,8 @@
 #include "base/clock.h"
 #include "base/error.h"
 #include "cli/definition/commands.h"
-#include "cli/definition/tree.h"
 #include "cli/output.h"
+#include "definition/tree.h"
 
 enum { POLL_MS_MIN = 5, POLL_MS_MAX = 250 };
 

@@ -4,8 +4,8 @@
 #define HOLDFAST_CLI_DEFINITION_COMMANDS_H
 
 #include "cli/call.h"
-#include "cli/definition/definition.h"
-#include "cli/definition/toml.h"
+#include "definition/definition.h"
+#include "definition/toml.h"
 
 /* A file and its plan; all in the run's arena. */
 struct planned {

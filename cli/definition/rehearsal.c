@@ -6,7 +6,7 @@
 
 #include "base/error.h"
 #include "cli/definition/commands.h"
-#include "cli/definition/tree.h"
+#include "definition/tree.h"
 
 enum {
     ITEMS_MAX = 1024, /* Of whatif.run: steps, and waits among them. */

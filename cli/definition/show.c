@@ -1,7 +1,7 @@
 /* Shows a plan, to people and as JSON. */
 #include "cli/definition/commands.h"
-#include "cli/definition/tree.h"
 #include "cli/output.h"
+#include "definition/tree.h"
 
 static const struct {
     const char *sign, *word;

@@ -1,4 +1,4 @@
-"""The reader and the writer of TOML (cli/definition/toml.h), judged by Python's tomllib."""
+"""The reader and the writer of TOML (definition/toml.h), judged by Python's tomllib."""
 import json
 import random
 import re

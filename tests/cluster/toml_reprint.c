@@ -3,7 +3,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "cli/definition/toml.h"
+#include "definition/toml.h"
 
 static void reprint(const char *hex, size_t len)
 {

@@ -1,4 +1,4 @@
-#include "cli/definition/tree.h"
+#include "definition/tree.h"
 
 #include <stdlib.h>
 

@@ -1,6 +1,6 @@
 /* Plans a group with its resources: settings, dependencies, wanted states, deletions. */
 #include "base/text.h"
-#include "cli/definition/planner.h"
+#include "definition/planner.h"
 
 enum { FLAG_BEST_NODE = 8 }; /* CLUSAPI_RESOURCE_ONLINE_BEST_POSSIBLE_NODE */
 

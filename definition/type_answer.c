@@ -1,18 +1,21 @@
-/* Reads the description of a type from a node's answer to type.get. The command has the built-in
+/* Reads the description of a type from a node's answer to type.get. A client has the built-in
  * types in its own tables, but only the nodes know the members of families. */
 #include <stdlib.h>
 
-#include "cli/output.h"
-#include "cli/properties.h"
+#include "base/clean.h"
+#include "definition/property.h"
 #include "resources/types/types.h"
+
+static const char *clean_or(struct arena *a, const struct value *text, const char *otherwise)
+{
+    return text != NULL && text->type == VALUE_STR ? text_clean(a, text->str, text->len)
+                                                   : otherwise;
+}
 
 static const char *text_or(struct arena *a, const struct value *v, const char *key,
                            const char *otherwise)
 {
-    const struct value *text = value_get(v, key);
-
-    return text != NULL && text->type == VALUE_STR ? text_clean(a, text->str, text->len)
-                                                   : otherwise;
+    return clean_or(a, value_get(v, key), otherwise);
 }
 
 static struct measure measure_in(struct arena *a, const struct value *v)
@@ -30,7 +33,7 @@ static struct measure measure_in(struct arena *a, const struct value *v)
     for (uint32_t i = 0; i < map->len; i++) {
         const struct value *number = &map->pairs[i].value;
 
-        words[i].word = text_value(a, &map->pairs[i].key);
+        words[i].word = clean_or(a, &map->pairs[i].key, "-");
         words[i].number = number->type == VALUE_UINT ? (uint32_t)number->uint : 0;
     }
     return m;
@@ -38,7 +41,7 @@ static struct measure measure_in(struct arena *a, const struct value *v)
 
 static struct type_property property_in(struct arena *a, const struct value *v)
 {
-    struct type_property p = {.name = text_field(a, v, "name"),
+    struct type_property p = {.name = text_or(a, v, "name", "-"),
                               .required = value_is_true(v, "required"),
                               .secret = value_is_true(v, "secret"),
                               .assignments = value_is_true(v, "assignments"),
@@ -66,9 +69,9 @@ const struct type *type_of_answer(struct arena *a, const struct value *answer)
 
     for (uint32_t i = 0; i < count; i++)
         properties[i] = property_in(a, &list->items[i]);
-    *t = (struct type){.name = text_field(a, answer, "name"),
+    *t = (struct type){.name = text_or(a, answer, "name", "-"),
                        .alias = text_or(a, answer, "alias", ""),
-                       .description = text_field(a, answer, "description"),
+                       .description = text_or(a, answer, "description", "-"),
                        .looks_alive_ms = (uint32_t)value_number(answer, "looks_alive_ms"),
                        .is_alive_ms = (uint32_t)value_number(answer, "is_alive_ms"),
                        .properties = properties,
@@ -81,22 +84,4 @@ const struct type *type_of_answer(struct arena *a, const struct value *answer)
                        .shorthand_property = text_or(a, answer, "shorthand_property", ""),
                        .ending_ms = (uint32_t)value_number(answer, "ending_ms")};
     return t;
-}
-
-const struct type *type_of_resource(struct cli *cli, const struct value *resource)
-{
-    const struct value *answer;
-    const char *name;
-    struct call call;
-
-    if (!value_get_str(resource, "type", SIZE_MAX, &name))
-        return NULL;
-    if (!type_is_member(name))
-        return type_find(name);
-    call_init(&call, "type.get", false);
-    call_str(&call, "name", name);
-    if (!cli_has(cli, OPTION_STALE)) /* Otherwise cli_call_quietly() adds it. */
-        call_true(&call, "stale");
-    answer = cli_call_quietly(cli, &call);
-    return answer != NULL ? type_of_answer(&cli->arena, answer) : type_find(name);
 }

@@ -7,8 +7,8 @@
  *
  * Pure: no I/O, and no knowledge of TOML or the command line (commands.h has those). All results
  * are in the arena, and borrow from the arguments. Any thread. */
-#ifndef HOLDFAST_CLI_DEFINITION_DEFINITION_H
-#define HOLDFAST_CLI_DEFINITION_DEFINITION_H
+#ifndef HOLDFAST_DEFINITION_DEFINITION_H
+#define HOLDFAST_DEFINITION_DEFINITION_H
 
 #include "base/value.h"
 

@@ -1,4 +1,4 @@
-#include "cli/definition/toml_scan.h"
+#include "definition/toml_scan.h"
 
 #include <ctype.h>
 

@@ -2,7 +2,7 @@
 #include <inttypes.h>
 
 #include "base/secret.h"
-#include "cli/definition/planner.h"
+#include "definition/planner.h"
 
 struct comparison {
     struct planner *planner;

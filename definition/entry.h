@@ -1,11 +1,11 @@
 /* The objects of a definition in one form, whether they come from a tree or from a cluster, so that
  * equal settings are equal values. Private to the files behind definition.h. */
-#ifndef HOLDFAST_CLI_DEFINITION_ENTRY_H
-#define HOLDFAST_CLI_DEFINITION_ENTRY_H
+#ifndef HOLDFAST_DEFINITION_ENTRY_H
+#define HOLDFAST_DEFINITION_ENTRY_H
 
-#include "cli/definition/definition.h"
-#include "cli/definition/tree.h"
-#include "cli/properties.h"
+#include "definition/definition.h"
+#include "definition/property.h"
+#include "definition/tree.h"
 #include "groupmgr/names.h"
 
 enum entry_kind {

@@ -1,7 +1,7 @@
 /* Checks a tree, and makes entries of it. */
+#include "base/nearest.h"
 #include "base/text.h"
-#include "cli/definition/entry.h"
-#include "cli/suggest.h"
+#include "definition/entry.h"
 #include "resources/types/types.h"
 
 struct reading {

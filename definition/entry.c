@@ -1,4 +1,4 @@
-#include "cli/definition/entry.h"
+#include "definition/entry.h"
 
 #include <stdlib.h>
 

@@ -1,9 +1,9 @@
 /* A plan while it is made. Private to steps.c and its helpers. In all of them `want` is an entry of
  * the tree, and `have` is the cluster's entry for it. */
-#ifndef HOLDFAST_CLI_DEFINITION_PLANNER_H
-#define HOLDFAST_CLI_DEFINITION_PLANNER_H
+#ifndef HOLDFAST_DEFINITION_PLANNER_H
+#define HOLDFAST_DEFINITION_PLANNER_H
 
-#include "cli/definition/entry.h"
+#include "definition/entry.h"
 
 /* The order of steps, over all groups: what is stopped or deleted frees addresses, ports and room
  * for what is started. A resource that runs may only be made to need what runs already. So such a

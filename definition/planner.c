@@ -1,4 +1,4 @@
-#include "cli/definition/planner.h"
+#include "definition/planner.h"
 
 #include <stdlib.h>
 

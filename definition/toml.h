@@ -3,8 +3,8 @@
  * The reader takes TOML 1.0 without what a definition has no use for: floats, dates, octal and
  * binary numbers, arrays of tables, and NUL in a string. It refuses these, and all that is not
  * TOML. A byte order mark at the beginning is passed over. */
-#ifndef HOLDFAST_CLI_DEFINITION_TOML_H
-#define HOLDFAST_CLI_DEFINITION_TOML_H
+#ifndef HOLDFAST_DEFINITION_TOML_H
+#define HOLDFAST_DEFINITION_TOML_H
 
 #include "base/bytes.h"
 #include "base/value.h"

@@ -3,7 +3,7 @@
 
 #include "base/secret.h"
 #include "base/text.h"
-#include "cli/definition/entry.h"
+#include "definition/entry.h"
 #include "groupmgr/properties.h"
 #include "resources/types/types.h"
 

@@ -3,7 +3,7 @@
 #include <search.h>
 #include <stdlib.h>
 
-#include "cli/definition/toml_scan.h"
+#include "definition/toml_scan.h"
 
 /* How a node came to be, which decides what may be added to it. */
 enum origin {

@@ -1,7 +1,7 @@
 /* Makes entries of a node's answers. */
 #include <inttypes.h>
 
-#include "cli/definition/entry.h"
+#include "definition/entry.h"
 
 /* A property that only a newer program knows is left out, and so is never changed. A value that
  * today's description of its type would refuse is kept as it is. */

@@ -1,6 +1,6 @@
 /* Makes a plan: all but its groups. */
 #include "base/text.h"
-#include "cli/definition/planner.h"
+#include "definition/planner.h"
 
 /* Plan the call `method`, if properties differ. */
 static bool plan_properties(struct planner *p, const char *method, const struct entry *want,

@@ -1,5 +1,5 @@
 /* The dependencies between the resources of a group's entry. */
-#include "cli/definition/entry.h"
+#include "definition/entry.h"
 #include "groupmgr/state/expression.h"
 
 static const char *text_of(struct arena *a, const struct expression *e, const char *const names[])

@@ -1,5 +1,5 @@
 /* Makes a tree of a cluster's entries. */
-#include "cli/definition/entry.h"
+#include "definition/entry.h"
 
 static void put_unless_empty(struct arena *a, struct value *table, const char *key, struct value v)
 {

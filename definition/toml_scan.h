@@ -1,8 +1,8 @@
 /* The words of TOML: blanks, comments, strings, numbers. Private to the reader. */
-#ifndef HOLDFAST_CLI_DEFINITION_TOML_SCAN_H
-#define HOLDFAST_CLI_DEFINITION_TOML_SCAN_H
+#ifndef HOLDFAST_DEFINITION_TOML_SCAN_H
+#define HOLDFAST_DEFINITION_TOML_SCAN_H
 
-#include "cli/definition/toml.h"
+#include "definition/toml.h"
 
 struct toml_scanner {
     const char *at; /* In a copy of the text that ends with its only NUL, and has no CR. */

@@ -3,7 +3,7 @@
 #include <inttypes.h>
 
 #include "base/text.h"
-#include "cli/definition/toml_scan.h"
+#include "definition/toml_scan.h"
 
 enum { LINE_BYTES_MAX = 100 }; /* A longer list gets a line for each item. */
 
