@@ -172,12 +172,6 @@ static bool takes_long(const struct call *call)
            strcmp(method, "whatif.run") == 0 || strcmp(method, "fence.test") == 0;
 }
 
-bool code_is_of_node_state(uint32_t code)
-{
-    return code == ERROR_NOT_READY || code == ERROR_CLUSTER_NO_QUORUM ||
-           code == ERROR_CLUSTER_NODE_NOT_READY || code == ERROR_CLUSTER_NODE_SHUTTING_DOWN;
-}
-
 /* Connect to another node if the last one could not serve the call because it is cut off, is
  * stopping or hangs. Returns whether to repeat the call on the new connection. Each node is asked
  * once; `asked` has one bit for each node already asked. When all nodes have been asked, start
@@ -273,8 +267,8 @@ int cli_call(struct cli *cli, struct call *call, const char *about, struct arena
     outcome = call_until(cli, call, deadline_ms, a, ret);
     call_release(call);
     cli->refused = outcome.from_node ? outcome.code : 0;
-    if (outcome.code != 0 && outcome.from_node && call->explain != NULL &&
-        call->explain(cli, outcome.code))
+    if (cli->refused != 0 && ((call->tolerates != NULL && call->tolerates(outcome.code)) ||
+                              (call->explain != NULL && call->explain(cli, outcome.code))))
         return CLI_FAILED;
     return outcome.code == 0 ? CLI_DONE : exit_status_tell(cli, about, &outcome);
 }

@@ -27,6 +27,8 @@ struct call {
     /* Report a refusal with `code` in better words than the node's, or return false. May be
      * NULL. */
     bool (*explain)(struct cli *cli, uint32_t code);
+    /* Return whether a refusal with `code` is not to be reported at all. May be NULL. */
+    bool (*tolerates)(uint32_t code);
 };
 
 void call_init(struct call *call, const char *method, bool changing);
@@ -63,9 +65,6 @@ int cli_read_list(struct cli *cli, const struct list_call *l, const struct value
 /* Make a read call with at most the parameters `name` and `stale` (--stale). */
 int cli_read(struct cli *cli, const char *method, const char *name, const char *about,
              const struct value **ret);
-/* Returns whether a node refuses a call with `code` only because of its present state: it starts or
- * stops, or has no quorum. */
-bool code_is_of_node_state(uint32_t code);
 /* Say on standard error which of the addresses given did not answer, though another one did. */
 void cli_tell_silent(const struct cli *cli);
 

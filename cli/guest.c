@@ -10,6 +10,7 @@
 #include "base/error.h"
 #include "cli/output.h"
 #include "net/guest.h"
+#include "net/once.h"
 
 enum { CALL_MS = 30000, PAUSE_MS = 200 };
 

@@ -8,6 +8,7 @@
 #include "base/text.h"
 #include "cli/call.h"
 #include "cli/output.h"
+#include "net/once.h"
 
 enum {
     LINES_PRESET = 20,

@@ -17,6 +17,7 @@
 #include "base/text.h"
 #include "cli/call.h"
 #include "cli/output.h"
+#include "net/once.h"
 
 enum {
     POLL_MS = 100,

@@ -5,7 +5,7 @@
  *                         tree <-- to_tree.c --+                        +--> steps.c --> plan
  *     answers of a node ------ from_cluster.c -+--> entries ------------+
  *
- * Pure: no I/O, and no knowledge of TOML or the command line (commands.h has those). All results
+ * Pure: no I/O, and no knowledge of TOML or of calls (remote.h has those). All results
  * are in the arena, and borrow from the arguments. Any thread. */
 #ifndef HOLDFAST_DEFINITION_DEFINITION_H
 #define HOLDFAST_DEFINITION_DEFINITION_H

@@ -67,3 +67,9 @@ uint32_t once_give_up(const struct once *o, uint32_t code)
     assert(code != 0);
     return o->uncertain ? ERROR_TIMEOUT : code;
 }
+
+bool code_is_of_node_state(uint32_t code)
+{
+    return code == ERROR_NOT_READY || code == ERROR_CLUSTER_NO_QUORUM ||
+           code == ERROR_CLUSTER_NODE_NOT_READY || code == ERROR_CLUSTER_NODE_SHUTTING_DOWN;
+}

@@ -44,4 +44,8 @@ bool once_is_over(const struct once *o, uint32_t code);
  * ERROR_TIMEOUT if it may have been. */
 uint32_t once_give_up(const struct once *o, uint32_t code);
 
+/* Returns whether a node refuses a call with `code` only because of its present state: it starts or
+ * stops, or has no quorum. */
+bool code_is_of_node_state(uint32_t code);
+
 #endif

@@ -1,20 +1,15 @@
-/* Shows a plan, to people and as JSON. */
-#include "cli/definition/commands.h"
+#include "cli/show_plan.h"
+
 #include "cli/output.h"
 #include "definition/tree.h"
 
 static const struct {
-    const char *sign, *word;
+    const char *sign;
     enum style style;
-} kinds[] = {[DIFFERENCE_NEW] = {"+", "create", STYLE_GOOD},
-             [DIFFERENCE_CHANGED] = {"~", "change", STYLE_BUSY},
-             [DIFFERENCE_DELETED] = {"-", "delete", STYLE_BAD},
-             [DIFFERENCE_KEPT] = {"?", "keep", STYLE_PLAIN}};
-
-static bool is_deferred(const struct planned *p, const struct difference *d)
-{
-    return d->runs && tree_find_sorted(&p->deferred, d->name).type != VALUE_NIL;
-}
+} kinds[] = {[DIFFERENCE_NEW] = {"+", STYLE_GOOD},
+             [DIFFERENCE_CHANGED] = {"~", STYLE_BUSY},
+             [DIFFERENCE_DELETED] = {"-", STYLE_BAD},
+             [DIFFERENCE_KEPT] = {"?", STYLE_PLAIN}};
 
 static const char *value_text(struct arena *a, const struct value *v)
 {
@@ -35,7 +30,7 @@ static const char *remark(const struct planned *p, const struct difference *d)
         return ": kept; --delete would delete it";
     if (d->kind == DIFFERENCE_DELETED && d->runs)
         return ": it runs, and is stopped first";
-    return is_deferred(p, d) ? ": in force when it is next started" : "";
+    return planned_defers(p, d) ? ": in force when it is next started" : "";
 }
 
 static void print_difference(struct cli *cli, const struct planned *p, const struct difference *d)
@@ -43,7 +38,7 @@ static void print_difference(struct cli *cli, const struct planned *p, const str
     struct arena a = {0};
     const char *name = d->group != NULL ? arena_printf(&a, "%s/%s", d->group, d->name) : d->name;
     const char *head =
-        arena_printf(&a, "%s %s", kinds[d->kind].sign, planned_object(cli, d->noun, name));
+        arena_printf(&a, "%s %s", kinds[d->kind].sign, planned_object(&a, d->noun, name));
 
     fprintf(cli->io->out, "%s%s\n",
             style_text(cli, &a, kinds[d->kind].style, text_clean(&a, head, strlen(head))),
@@ -112,40 +107,4 @@ void plan_print(struct cli *cli, const struct planned *p)
     fputc('\n', out);
     if (!p->is_rehearsed)
         fputs("! not all steps could be rehearsed: the cluster may still refuse one\n", out);
-}
-
-/* The parameters of steps are left out: they may hold secrets. */
-int plan_print_json(struct cli *cli, const struct planned *p, bool applied)
-{
-    struct value document = TREE_MAP, differences = TREE_ARRAY, steps = TREE_ARRAY;
-    struct value groups = TREE_ARRAY;
-    struct arena *a = &cli->arena;
-
-    for (unsigned i = 0; i < p->plan.difference_count; i++) {
-        const struct difference *d = &p->plan.differences[i];
-        struct value map = TREE_MAP;
-
-        tree_put(a, &map, "action", tree_text(kinds[d->kind].word));
-        tree_put(a, &map, "object", tree_text(d->noun));
-        tree_put(a, &map, "name", tree_text(d->name));
-        tree_put(a, &map, "group", tree_text(d->group));
-        tree_put(a, &map, "settings", d->settings);
-        tree_put(a, &map, "at_next_start", tree_bool(is_deferred(p, d)));
-        tree_append(a, &differences, map);
-    }
-    for (unsigned i = 0; i < p->plan.step_count; i++) {
-        struct value map = TREE_MAP;
-
-        tree_put(a, &map, "method", tree_text(p->plan.steps[i].method));
-        tree_put(a, &map, "name", tree_text(p->plan.steps[i].name));
-        tree_append(a, &steps, map);
-    }
-    for (uint32_t i = 0; i < p->effects.len; i++)
-        tree_append(a, &groups, p->effects.pairs[i].value);
-    tree_put(a, &document, "differences", differences);
-    tree_put(a, &document, "steps", steps);
-    tree_put(a, &document, "groups", groups);
-    tree_put(a, &document, "rehearsed", tree_bool(p->is_rehearsed));
-    tree_put(a, &document, "applied", tree_bool(applied));
-    return json_print_value(cli, &document);
 }

@@ -2,11 +2,13 @@
  * each has some whole groups, and all steps that are about no group. */
 #include <assert.h>
 #include <stdlib.h>
+#include <string.h>
 #include <time.h>
 
 #include "base/error.h"
-#include "cli/definition/commands.h"
-#include "definition/tree.h"
+#include "definition/calls.h"
+#include "net/msgpack.h"
+#include "net/once.h"
 
 enum {
     ITEMS_MAX = 1024, /* Of whatif.run: steps, and waits among them. */
@@ -21,18 +23,20 @@ enum {
 struct part {
     const struct step *items[ITEMS_MAX];
     unsigned count;
+    uint32_t refused; /* By run(). */
 };
 
 /* ------------------------------------------------------------ one rehearsal */
 
-static void write_step(const struct step *step, struct sink *s)
+/* Get a step, or a wait, as whatif.run takes it. */
+static struct value item_of(struct arena *a, const struct step *step)
 {
-    sink_map(s, step != NULL ? step->params.len + 1 : 1);
-    sink_kv_str(s, "method", step != NULL ? step->method : "wait");
-    for (uint32_t i = 0; step != NULL && i < step->params.len; i++) {
-        sink_value(s, &step->params.pairs[i].key);
-        sink_value(s, &step->params.pairs[i].value);
-    }
+    struct value item = TREE_MAP;
+
+    tree_put(a, &item, "method", tree_text(step != NULL ? step->method : "wait"));
+    for (uint32_t i = 0; step != NULL && i < step->params.len; i++)
+        tree_put(a, &item, step->params.pairs[i].key.str, step->params.pairs[i].value);
+    return item;
 }
 
 /* A node refuses a whole rehearsal if it cannot make a command of one step. */
@@ -43,51 +47,56 @@ static bool is_about_a_step(uint32_t code)
            code != ERROR_OPERATION_ABORTED;
 }
 
-static bool is_busy(struct cli *cli, uint32_t code)
+static bool is_busy(uint32_t code)
 {
-    (void)cli;
     return code == RPC_S_SERVER_TOO_BUSY;
 }
 
-static bool is_busy_or_about_a_step(struct cli *cli, uint32_t code)
+static bool is_busy_or_about_a_step(uint32_t code)
 {
-    return is_busy(cli, code) || is_about_a_step(code);
+    return is_busy(code) || is_about_a_step(code);
 }
 
-/* Rehearse the first `count` items. `about` NULL: do not report the refusal of a step. */
-static int run(struct cli *cli, const struct part *part, unsigned count, const char *about,
-               struct arena *a, const struct value **ret)
+/* Rehearse the first `count` items. If `about` is NULL, the refusal of a step is no failure to
+ * tell: its code is then in `part->refused`. */
+static bool run(struct remote *r, struct part *part, unsigned count, const char *about,
+                struct arena *a, const struct value **ret)
 {
-    for (unsigned tries = 0; tries < BUSY_TRIES; tries++) {
-        struct call call;
+    struct remote_call call = {.method = "whatif.run",
+                               .params = TREE_MAP,
+                               .about = about,
+                               .tolerates = about == NULL ? is_busy_or_about_a_step : is_busy};
+    struct value items = TREE_ARRAY;
 
-        call_init(&call, "whatif.run", false);
-        call.explain = about == NULL ? is_busy_or_about_a_step : is_busy; /* Is not reported. */
-        sink_array(call_value(&call, "steps"), count);
-        for (unsigned i = 0; i < count; i++)
-            write_step(part->items[i], &call.to.sink);
-        int status = cli_call(cli, &call, about, a, ret);
-        if (!is_busy(cli, cli->refused))
-            return status;
+    for (unsigned i = 0; i < count; i++)
+        tree_append(a, &items, item_of(a, part->items[i]));
+    tree_put(a, &call.params, "steps", items);
+    for (unsigned tries = 0; tries < BUSY_TRIES; tries++) {
+        call.refused = 0;
+        bool ok = r->call(r, &call, a, ret);
+        part->refused = call.refused;
+        if (!is_busy(call.refused))
+            return ok;
         nanosleep(&(struct timespec){.tv_nsec = BUSY_PAUSE_MS * 1000000L}, NULL);
     }
-    cli_report(cli, NULL, RPC_S_SERVER_TOO_BUSY, "the node is busy with other rehearsals",
-               "try again, or ask another node with --connect");
-    return CLI_FAILED;
+    part->refused = 0;
+    r->refuse(r, NULL, RPC_S_SERVER_TOO_BUSY, "the node is busy with other rehearsals",
+              "try again, or ask another node");
+    return false;
 }
 
-static const char *step_about(struct cli *cli, const struct planned *p, const struct step *step)
+static const char *step_about(struct remote *r, const struct planned *p, const struct step *step)
 {
     if (step == NULL)
         return p->path;
-    return arena_printf(&cli->arena, "%s: %s", planned_place(cli, p, step->name),
-                        planned_object(cli, step->noun, step->name));
+    return arena_printf(r->arena, "%s: %s", planned_place(r->arena, p, step->name),
+                        planned_object(r->arena, step->noun, step->name));
 }
 
 /* Report the step for which the whole rehearsal was refused: the last of the shortest beginning
  * that is refused. */
-static int report_culprit(struct cli *cli, const struct planned *p, const struct part *part,
-                          struct arena *a)
+static bool report_culprit(struct remote *r, const struct planned *p, struct part *part,
+                           struct arena *a)
 {
     unsigned accepted = 0, refused = part->count;
     const struct value *answer;
@@ -95,23 +104,23 @@ static int report_culprit(struct cli *cli, const struct planned *p, const struct
     assert(refused > 0);
     while (refused - accepted > 1) {
         unsigned middle = (accepted + refused) / 2;
-        int status = run(cli, part, middle, NULL, a, &answer);
+        bool ok = run(r, part, middle, NULL, a, &answer);
 
-        if (status != CLI_DONE && !is_about_a_step(cli->refused))
-            return status;
-        *(status == CLI_DONE ? &accepted : &refused) = middle;
+        if (!ok && part->refused == 0)
+            return ok;
+        *(ok ? &accepted : &refused) = middle;
     }
-    int status = run(cli, part, refused, step_about(cli, p, part->items[refused - 1]), a, &answer);
-    if (status == CLI_DONE)
-        cli_report(cli, p->path, ERROR_RETRY, "the cluster has changed meanwhile", "try again");
-    return status == CLI_DONE ? CLI_FAILED : status;
+    bool ok = run(r, part, refused, step_about(r, p, part->items[refused - 1]), a, &answer);
+    if (ok)
+        r->refuse(r, p->path, ERROR_RETRY, "the cluster has changed meanwhile", "try again");
+    return false;
 }
 
-static int take_replies(struct cli *cli, struct planned *p, const struct part *part,
-                        const struct value *answer)
+static bool take_replies(struct remote *r, struct planned *p, const struct part *part,
+                         const struct value *answer)
 {
     struct value replies = tree_array_at(answer, "replies");
-    struct arena *a = &cli->arena;
+    struct arena *a = r->arena;
 
     for (unsigned i = 0; i < part->count && i < replies.len; i++) {
         const struct value *reply = &replies.items[i];
@@ -126,14 +135,14 @@ static int take_replies(struct cli *cli, struct planned *p, const struct part *p
             tree_put(a, &p->deferred, step->name, tree_bool(true));
             continue;
         }
-        cli_report(cli, step_about(cli, p, step), code,
-                   arena_printf(a, "%s would be refused: %s%s%s", step->method,
-                                tree_text_at(reply, "message"), detail[0] != '\0' ? ": " : "",
-                                detail),
-                   NULL);
-        return CLI_FAILED;
+        r->refuse(r, step_about(r, p, step), code,
+                  arena_printf(a, "%s would be refused: %s%s%s", step->method,
+                               tree_text_at(reply, "message"), detail[0] != '\0' ? ": " : "",
+                               detail),
+                  NULL);
+        return false;
     }
-    return CLI_DONE;
+    return true;
 }
 
 static bool is_affected(const struct value *group)
@@ -143,7 +152,7 @@ static bool is_affected(const struct value *group)
            tree_text_at(group, "wait")[0] != '\0';
 }
 
-static void take_effects(struct cli *cli, struct planned *p, const struct value *answer)
+static void take_effects(struct remote *r, struct planned *p, const struct value *answer)
 {
     static const char *const fields[] = {"name",  "state_before", "owner_before",
                                          "state", "owner",        "wait"};
@@ -159,10 +168,10 @@ static void take_effects(struct cli *cli, struct planned *p, const struct value 
         for (size_t k = 0; k < sizeof fields / sizeof fields[0]; k++) {
             const char *text = tree_text_at(g, fields[k]);
 
-            tree_put(&cli->arena, &effect, fields[k],
-                     tree_text(text[0] != '\0' ? arena_printf(&cli->arena, "%s", text) : NULL));
+            tree_put(r->arena, &effect, fields[k],
+                     tree_text(text[0] != '\0' ? arena_printf(r->arena, "%s", text) : NULL));
         }
-        tree_put(&cli->arena, &p->effects, tree_text_at(&effect, "name"), effect);
+        tree_put(r->arena, &p->effects, tree_text_at(&effect, "name"), effect);
     }
     tree_sort(&p->effects);
 }
@@ -178,23 +187,23 @@ static bool is_misjudged(const struct part *part, uint32_t code)
     return false;
 }
 
-static int rehearse_part(struct cli *cli, struct planned *p, const struct part *part)
+static bool rehearse_part(struct remote *r, struct planned *p, struct part *part)
 {
     const struct value *answer;
     struct arena a = {0}; /* An answer may have megabytes. */
-    int status = run(cli, part, part->count, NULL, &a, &answer);
+    bool ok = run(r, part, part->count, NULL, &a, &answer);
 
-    if (status == CLI_DONE) {
-        status = take_replies(cli, p, part, answer);
-        take_effects(cli, p, answer);
-    } else if (is_misjudged(part, cli->refused)) {
+    if (ok) {
+        ok = take_replies(r, p, part, answer);
+        take_effects(r, p, answer);
+    } else if (is_misjudged(part, part->refused)) {
         p->is_rehearsed = false;
-        status = CLI_DONE;
-    } else if (is_about_a_step(cli->refused)) {
-        status = report_culprit(cli, p, part, &a);
+        ok = true;
+    } else if (part->refused != 0) {
+        ok = report_culprit(r, p, part, &a);
     }
     arena_release(&a);
-    return status;
+    return ok;
 }
 
 /* ------------------------------------------------------------------- parts */
@@ -210,12 +219,15 @@ static int by_group(const void *a, const void *b)
 static size_t step_bytes(const struct step *step)
 {
     struct bytes encoded = BYTES_INIT;
+    struct arena a = {0};
+    struct value item = item_of(&a, step);
     struct msgpack_sink m;
 
     msgpack_sink_init(&m, &encoded);
-    write_step(step, &m.sink);
+    sink_value(&m.sink, &item);
     size_t len = encoded.len;
     bytes_release(&encoded);
+    arena_release(&a);
     return len;
 }
 
@@ -267,21 +279,21 @@ static bool fill_part(struct part *part, const struct plan *plan, const unsigned
     return true;
 }
 
-int plan_rehearse(struct cli *cli, struct planned *p)
+bool planned_rehearse(struct remote *r, struct planned *p)
 {
-    int status = CLI_DONE;
+    bool ok = true;
     struct part part;
     unsigned count;
 
     p->effects = p->deferred = TREE_MAP;
     p->is_rehearsed = true;
     if (p->plan.step_count == 0)
-        return CLI_DONE;
-    const unsigned *numbers = number_parts(&cli->arena, &p->plan, &count);
-    for (unsigned i = 0; status == CLI_DONE && i < count; i++) {
+        return true;
+    const unsigned *numbers = number_parts(r->arena, &p->plan, &count);
+    for (unsigned i = 0; ok && i < count; i++) {
         p->is_rehearsed &= fill_part(&part, &p->plan, numbers, i);
-        status = rehearse_part(cli, p, &part);
+        ok = rehearse_part(r, p, &part);
     }
     tree_sort(&p->deferred);
-    return status;
+    return ok;
 }

@@ -1,0 +1,11 @@
+/* Shows the plan of a definition to people. */
+#ifndef HOLDFAST_CLI_SHOW_PLAN_H
+#define HOLDFAST_CLI_SHOW_PLAN_H
+
+#include "cli/cli.h"
+#include "definition/remote.h"
+
+/* Prints nothing if there is no difference. */
+void plan_print(struct cli *cli, const struct planned *p);
+
+#endif

@@ -1,0 +1,72 @@
+/* Exports, plans and applies definitions by calls to a cluster, around the pure definition.h. How a
+ * call travels and how a failure is told is up to the program: it fills in a struct remote.
+ *
+ * The functions block. One that returns false has told its failure exactly once: by `call`, or by
+ * `refuse`. Any thread. */
+#ifndef HOLDFAST_DEFINITION_REMOTE_H
+#define HOLDFAST_DEFINITION_REMOTE_H
+
+#include "definition/definition.h"
+#include "definition/toml.h"
+
+/* One call of docs/api.md. */
+struct remote_call {
+    const char *method;
+    struct value params; /* A map. */
+    bool changing;       /* The program adds what makes a change happen once. */
+    const char *about;   /* The subject of a failure, such as "group web"; may be NULL. */
+    /* Return whether a node's refusal with `code` is an answer, and no failure. May be NULL. */
+    bool (*tolerates)(uint32_t code);
+    uint32_t refused; /* The program sets this to the code of a tolerated refusal. */
+};
+
+struct remote {
+    /* Make the call, and put its answer into `a`. Returns false for a tolerated refusal, and after
+     * telling any other failure. */
+    bool (*call)(struct remote *r, struct remote_call *call, struct arena *a,
+                 const struct value **ret);
+    /* Tell a failure. `about` may be NULL; `remedy` NULL: the usual advice for the code. Texts may
+     * hold control characters, and are valid during the call only. */
+    void (*refuse)(struct remote *r, const char *about, uint32_t code, const char *cause,
+                   const char *remedy);
+    /* Tell the warning that a step was answered with. */
+    void (*warn)(struct remote *r, const char *about, const char *text);
+    void *data;           /* For the three functions. */
+    struct arena *arena;  /* Gets all results. */
+    uint64_t deadline_ms; /* Waits for operations end by then (clock_boot_ms()); 0: never. */
+    bool stale;           /* A node without a majority may answer the reads. */
+};
+
+/* A definition and its plan. The caller sets `path`, and `toml.root` unless planned_read() does. */
+struct planned {
+    const char *path; /* The definition's name in messages. */
+    struct toml toml;
+    struct plan plan;
+    struct value effects;  /* A sorted map of the groups that change, as whatif.run tells them. */
+    struct value deferred; /* A sorted map of the resources whose changes wait for a start. */
+    bool is_rehearsed;     /* false: not all steps could be rehearsed. */
+    unsigned steps_done;
+};
+
+/* Get the definition of the groups `names`, or of the whole cluster if `count` is 0. */
+bool remote_export(struct remote *r, const char *const names[], unsigned count, struct value *ret);
+
+/* Read the `len` bytes of `text` as TOML. */
+bool planned_read(struct remote *r, struct planned *p, const char *text, size_t len);
+/* Make the plan, and rehearse it. Fails if the definition is invalid, or the cluster would refuse a
+ * step. Nothing is to be deleted unless `deletes`. */
+bool planned_make(struct remote *r, struct planned *p, bool deletes);
+/* Take the steps. Returns when the last operations have begun. */
+bool planned_apply(struct remote *r, struct planned *p);
+/* Wait for the end of these operations. Fails unless all that the steps have started is Online
+ * then, and all that they have stopped is Offline. */
+bool planned_await(struct remote *r, const struct planned *p);
+
+/* Get {differences, steps, groups, rehearsed, applied} of docs/definitions.md. */
+struct value planned_document(struct arena *a, const struct planned *p, bool applied);
+/* Return whether the change `d` is in force only from the resource's next start. */
+bool planned_defers(const struct planned *p, const struct difference *d);
+/* Get "resource db", or "cluster". */
+const char *planned_object(struct arena *a, const char *noun, const char *name);
+
+#endif
