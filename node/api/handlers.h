@@ -17,6 +17,7 @@ void serve_resources(const struct request *r);
 void serve_digest(const struct request *r); /* digest.c */
 void serve_past(const struct request *r);   /* past.c */
 void serve_whatif(const struct request *r); /* whatif.c */
+void serve_risk(const struct request *r);   /* risk.c */
 void serve_logs(const struct request *r);   /* resource_logs.c */
 void serve_control(const struct request *r); /* control.c */
 void serve_type(const struct request *r);   /* typed_calls.c */

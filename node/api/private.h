@@ -49,6 +49,7 @@ struct api {
     struct work_queue histories, outputs; /* Calls of past.c and of resource_logs.c. */
     struct canvass *canvasses;            /* Under way, or waiting for one that is (canvass.c). */
     struct journal *journal;
+    struct risk *risk;
     struct seen seen;
     struct second_look second_look;
     uv_timer_t dismiss_timer;         /* Runs while a dismissed connection waits for its answers. */

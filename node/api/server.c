@@ -15,6 +15,7 @@
 #include "node/api/handlers.h"
 #include "node/api/limits.h"
 #include "node/api/private.h"
+#include "node/api/risk.h"
 #include "node/config.h"
 #include "node/keyring.h"
 #include "node/peers.h"
@@ -195,6 +196,7 @@ uint32_t api_open(const struct api_config *config, struct api **ret, char **ret_
     a->journal = journal_open(config->loop);
     a->seen.complete_ms = clock_boot_ms();
     second_look_open(a);
+    a->risk = risk_open(a);
     uv_timer_init(config->loop, &a->dismiss_timer);
     a->dismiss_timer.data = a;
     *ret = a;
@@ -215,6 +217,7 @@ void api_close(struct api *a)
     a->closing = true;
     lists_close(a);
     second_look_close(a);
+    risk_close(a->risk);
     uv_close((uv_handle_t *)&a->dismiss_timer, NULL);
     journal_close(a->journal);
     rpc_server_close(a->unix_server);
@@ -229,5 +232,6 @@ void api_free(struct api *a)
     assert(a->connections == NULL);
     seen_release(&a->seen);
     journal_free(a->journal);
+    risk_free(a->risk);
     free(a);
 }

@@ -4,7 +4,7 @@
  *
  *   request -> barrier -> commands -> fork -> the copy's bytes -> another thread: play -> answer
  *
- * A forked copy of this process writes the bytes (base/forked.h). The thread uses only those bytes
+ * A forked copy of this process writes the bytes (state_copy.h). The thread uses only those bytes
  * and its own struct whatif. */
 #include <inttypes.h>
 #include <stdio.h>
@@ -13,7 +13,6 @@
 
 #include "base/clock.h"
 #include "base/error.h"
-#include "base/forked.h"
 #include "base/log.h"
 #include "base/memory.h"
 #include "base/text.h"
@@ -21,10 +20,12 @@
 #include "groupmgr/rehearse.h"
 #include "net/msgpack.h"
 #include "node/api/build.h"
+#include "node/api/forecast.h"
 #include "node/api/handlers.h"
 #include "node/api/held.h"
 #include "node/api/private.h"
 #include "node/api/rights.h"
+#include "node/api/state_copy.h"
 #include "node/relay.h"
 #include "node/replica.h"
 
@@ -35,7 +36,6 @@ enum {
     REHEARSALS_MAX = 2, /* At once: each takes a thread, and the memory of a copy. */
     TURN_MS = 10,       /* For building commands in one turn of the loop. */
     CHANGES_BYTES_MAX = 2 << 20,
-    STATE_BYTES_MAX = 1 << 30,
 };
 static const uint64_t horizon_ms_max = UINT64_C(366) * 86400000;
 
@@ -57,8 +57,7 @@ struct whatif {
     const struct value *steps; /* The calls, as they came. Borrows from `held`. */
     struct bytes *built;       /* Their commands, each encoded by itself. */
     uint32_t built_count;
-    struct forked *forked; /* Writes the copy of the state; NULL: no process could be forked, */
-    struct bytes state;    /* and the copy is here. */
+    struct state_copy state;
     struct bytes commands; /* The calls as commands: an encoded array, with nil for a wait. */
     uint64_t down;         /* Nodes taken down by the steps: bits in the order of
                             * cluster_next_node(). */
@@ -80,7 +79,7 @@ static void whatif_free(struct whatif *w)
     for (uint32_t i = 0; i < w->built_count; i++)
         bytes_release(&w->built[i]);
     free(w->built);
-    bytes_release(&w->state);
+    state_copy_release(&w->state);
     bytes_release(&w->commands);
     bytes_release(&w->changes);
     bytes_release(&w->answer);
@@ -277,19 +276,16 @@ static struct rehearsal_result script_play(struct whatif *w, struct cluster *cop
     return rehearse(copy, &how, s->commands + first, s->list->len - first, s->replies + first);
 }
 
-static struct cluster *read_state(const struct whatif *w)
+static struct cluster *read_state(struct whatif *w)
 {
     struct arena a = {0};
     struct cluster *copy = NULL;
-    const struct value *v;
-    const uint8_t *state = w->state.data;
-    size_t len = w->state.len;
+    const struct value *v = state_copy_decode(&w->state, &a);
 
-    if ((w->forked != NULL && !forked_wait(w->forked, &state, &len)) ||
-        msgpack_read(state, len, &a, &v) != 0 || cluster_read(v, &copy) != 0)
+    if (v == NULL || cluster_read(v, &copy) != 0)
         copy = NULL;
     arena_release(&a);
-    forked_free(w->forked);
+    state_copy_release(&w->state);
     return copy;
 }
 
@@ -345,13 +341,7 @@ uint32_t build_node_down(struct building *b)
         snprintf(b->fault, sizeof b->fault, "there is no such node");
         return ERROR_CLUSTER_NODE_NOT_FOUND;
     }
-    b->cmd = (struct command){.kind = COMMAND_NODE_DOWN,
-                              .node_down = {.node = n->id,
-                                            .incarnation = n->incarnation,
-                                            .renewed_seq = n->renewed_seq,
-                                            .cause = CAUSE_NODE_LEASE_EXPIRED}};
-    if (n->life.lease_ms != 0) /* The silence that a leader would wait for. */
-        b->cmd.node_down.silent_ms = (uint32_t)lease_patience_ms(n->life.lease_ms) + 1;
+    b->cmd = forecast_node_down(n);
     return 0;
 }
 
@@ -463,16 +453,11 @@ static uint32_t join_commands(struct whatif *w)
     return code;
 }
 
-static void write_state(struct bytes *out, void *data)
-{
-    replica_snapshot(data, out);
-}
-
 static void whatif_prepare(uv_work_t *work)
 {
     struct whatif *w = work->data;
 
-    w->forked = forked_prepare(STATE_BYTES_MAX);
+    state_copy_prepare(&w->state);
 }
 
 /* Do nothing, so that the loop has a turn for others. */
@@ -495,18 +480,13 @@ static void whatif_begin(uv_work_t *work, int status)
     if (w->code == 0)
         w->code = join_commands(w);
     if (w->code != 0) {
-        forked_free(w->forked);
         a->rehearsals--;
         whatif_refuse(w);
         return;
     }
     loop_gap_note(a->config.gap, "copying this process for a rehearsal");
     w->quorum = keeps_quorum(w);
-    if (!forked_begin(w->forked, write_state, a->config.replica)) {
-        forked_free(w->forked);
-        w->forked = NULL;
-        replica_snapshot(a->config.replica, &w->state);
-    }
+    state_copy_take(&w->state, a->config.replica);
     if (uv_queue_work(a->config.loop, work, play, played) != 0)
         abort(); /* Fails only if it is given no function. */
 }

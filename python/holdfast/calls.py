@@ -9,6 +9,7 @@ from .family import Changed, Family, Instructions, Kind, Read, Texts
 KINDS = {
     "cluster.status": Kind.READS,
     "cluster.attention": Kind.READS,
+    "cluster.risk": Kind.READS,
     "cluster.time": Kind.READS,
     "cluster.get": Kind.READS,
     "cluster.set": Kind.COMMAND,
@@ -590,6 +591,9 @@ class ClusterCalls(Family[Read, Changed]):
 
     def attention(self, *, stale: bool | None = None) -> Read:
         return self._read("cluster.attention", {"stale": stale})
+
+    def risk(self, *, stale: bool | None = None) -> Read:
+        return self._read("cluster.risk", {"stale": stale})
 
     def time(self, *, stale: bool | None = None) -> Read:
         return self._read("cluster.time", {"stale": stale})

@@ -1,0 +1,104 @@
+"""cluster.risk: what it foretells is what happens."""
+
+import contextlib
+import uuid
+
+import pytest
+
+from harness import Client, Cluster, Refused, wait_for
+
+
+def risk(client):
+    answer = wait_for(lambda: (r := client.ask("cluster.risk"))["current"] and r)
+    return answer, {n["name"]: n for n in answer["nodes"]}
+
+
+def start(c, group, node, *settings, resource=()):
+    c.cli("n1", "group", "create", group, *settings)
+    c.cli("n1", "resource", "create", f"{group}/{group}-r", "--type", "dummy", *resource)
+    c.cli("n1", "group", "online", group, "--node", node, "--wait")
+
+
+@pytest.fixture(name="c")
+def cluster():
+    with Cluster(3, lease_ms=4000) as c:
+        yield c
+
+
+def test_the_loss_of_a_node_does_what_was_foretold(c):
+    with contextlib.closing(Client(c)) as client:
+        assert risk(client)[0]["text"] == "Any one node may fail."
+        for n in c.names:
+            c.cli("n1", "node", "set", n, "Capacities=memory=10")
+        start(c, "keeper", "n1", "Needs=memory=10", "Priority=3000")
+        start(c, "batch", "n2", "Needs=memory=10", "Priority=1000")
+        start(c, "db", "n3", "Needs=memory=10", "Priority=3000")
+        start(c, "web", "n3", resource=["TerminateBudget=500"])
+        start(c, "manual", "n3", "Priority=0")
+        start(c, "pinned", "n3")
+        c.cli("n1", "resource", "owners", "pinned-r", "set", "n3")
+        start(c, "resting", "n3")
+        c.cli("n1", "group", "offline", "resting", "--wait")
+
+        answer, nodes = risk(client)
+        n3 = nodes["n3"]
+        assert (n3["mark"], n3["stops_all"], n3["fencing"]) == ("warning", False, None)
+        assert (n3["stranded"], n3["preempted"], n3["unstarted"]) == (
+            ["pinned"], ["batch"], ["manual"])
+        assert n3["waits"] == [{"group": "web", "for": "TerminateBudget", "ms": 500}]
+        assert [m["group"] for m in n3["moves"]] == ["db", "web"]
+        assert n3["text"].startswith("pinned has nowhere to go; db → n2, web → n")
+        assert answer["text"] == "If n2 or n3 fails now, some groups have nowhere to go."
+
+        c.script("kill", "n3")
+        for move in n3["moves"]:
+            wait_for(lambda m=move: (g := client.group(m["group"]))["state"] == "Online"
+                     and g["owner"] == m["to"], describe=lambda m=move: client.group(m["group"]))
+        for name in "pinned", "batch", "manual":
+            client.wait_group(name, "Offline")
+
+        answer, nodes = risk(client)
+        assert answer["text"] == "If n1 or n2 fails now, everything stops."
+        assert [(n["mark"], n["stops_all"]) for n in nodes.values()] == [
+            ("warning", True), ("warning", True), ("off", False)]
+
+    c.script("kill", "n2")
+    with contextlib.closing(c.rpc("n1")) as rpc:
+        answer = wait_for(lambda: not (r := rpc.call("cluster.risk", stale=True))["quorum"] and r)
+        assert answer["mark"] == "critical" and "no majority" in answer["text"]
+        with pytest.raises(Refused, match="5925"):
+            rpc.call("cluster.risk", timeout_ms=200)
+
+
+def outlives_renewals(client):
+    first = risk(client)[0]
+    now = client.ask("cluster.status")["index"]
+    wait_for(lambda: client.ask("cluster.status")["index"] > now)
+    return risk(client)[0] == first
+
+
+def callers_share_a_round(c):
+    with contextlib.closing(c.rpc("n2")) as rpc:
+        changed = rpc.call("group.set", name="web", properties={"Description": uuid.uuid4().hex})
+        for _ in range(20):
+            rpc.send("cluster.risk")
+        indexes = {rpc.read()[3]["index"] for _ in range(20)}
+    return len(indexes) == 1 and min(indexes) >= changed["index"]
+
+
+def test_waits_are_told_and_only_a_change_makes_a_new_forecast(c):
+    with contextlib.closing(Client(c)) as client:
+        start(c, "web", "n3", "ResiliencyPeriod=3600")
+        nodes = risk(client)[1]
+        assert nodes["n3"]["text"] == "web waits 60 min first (ResiliencyPeriod)"
+        assert nodes["n1"]["text"] == "no group is affected"
+        # Tried again and again, since a young cluster still notes things by itself.
+        wait_for(lambda: outlives_renewals(client))
+        wait_for(lambda: callers_share_a_round(c))
+
+        c.cli("n1", "group", "set", "web", "ResiliencyPeriod=0", "--preferred", "n3,n2")
+        c.cli("n1", "node", "set", "n3", "FencingRequired=1")
+        answer, nodes = risk(client)
+        assert (nodes["n3"]["fencing"], nodes["n3"]["text"]) == (
+            "by-hand", "nothing moves until you confirm that it is off; then web → n2")
+        assert answer["mark"] == "warning"
