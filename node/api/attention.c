@@ -154,6 +154,8 @@ void attention_find(const struct attention_facts *facts, struct attention *ret)
     for (unsigned i = 0; i < ret->count; i++)
         if (!facts->quorum && ret->items[i].kind != ATTENTION_NO_QUORUM)
             ret->items[i].does = NULL;
+    for (unsigned i = 0; i < ret->count; i++)
+        attention_complete(&f, &ret->items[i]);
     if (ret->count > 1)
         qsort(ret->items, ret->count, sizeof *ret->items, compare_items);
 }

@@ -101,6 +101,16 @@ struct attention_names {
     unsigned count; /* All objects, named or not. */
 };
 
+/* A call that helps. */
+struct attention_action {
+    const char *label; /* "Start it again" */
+    const char *method;
+    const char *name;   /* Its parameter `name`. */
+    const char *option; /* One more parameter, which has `option_value`; NULL: none. */
+    bool option_value;
+    bool destructive; /* The call cannot be undone. */
+};
+
 struct attention_item {
     enum attention_kind kind;
     const char *key; /* Equal on all nodes, and for as long as the item lasts. */
@@ -108,9 +118,13 @@ struct attention_item {
     struct attention_names names;
     uint64_t since_ms; /* 0: not known. */
     uint64_t until_ms; /* When it ends by itself, or a certificate does; 0: no such time. */
+    const char *title; /* "web has failed" */
     const char *text;
+    const char *detail; /* A sentence to stand below the title, in the place of `text`. */
     const char *does;   /* What Holdfast does about it; NULL: nothing. */
     const char *advice; /* What the operator can do; NULL: `text` has it, or nothing is needed. */
+    struct attention_action actions[ATTENTION_NAMES_MAX]; /* The first one is the main one. */
+    unsigned action_count;
 };
 
 /* Texts are in `arena`, or borrowed from the facts and the state. */

@@ -96,6 +96,8 @@ static void add_maintenance(const struct finder *f, const struct attention_names
     item->names = *names;
     item->text = arena_printf(f->a, "in maintenance, failures are not acted upon: %s",
                               attention_names_text(f, names));
+    item->detail =
+        arena_printf(f->a, "Failures of %s are not acted upon", attention_names_text(f, names));
     item->advice = arena_printf(f->a, "`holdfast resource maintenance %s off`",
                                 names->count == 1 ? names->first[0] : "NAME");
 }

@@ -1,4 +1,5 @@
 /* What needs care in a group, and the words for it. attention_fold.c makes items by these rules. */
+#include "base/error.h"
 #include "node/api/attention_private.h"
 #include "node/api/views_private.h"
 
@@ -129,6 +130,27 @@ static const char *plan_after_failure(const struct finder *f, const struct group
                         attention_time_until(f, at_ms));
 }
 
+/* Tell how the first Failed resource of `g` has failed, and what was decided about that. */
+static const char *failure_in_words(const struct finder *f, const struct group *g)
+{
+    const struct resource *r = view_failed_resource(g);
+    const char *owner = cluster_node_name(f->facts->cluster, g->owner);
+    bool has_words = r->status_text != NULL && r->status_text[0] != '\0';
+    struct phrase phrase;
+
+    return arena_printf(f->a, "%s failed on %s: %s (%u); %s", r->name, owner,
+                        has_words ? r->status_text : error_text(r->status_code), r->status_code,
+                        cause_text(r->verdict.cause, owner, &phrase));
+}
+
+/* Put the names of several groups before `text`, which speaks of the oldest. */
+static const char *with_names(const struct finder *f, const struct fold *fold, const char *text)
+{
+    return is_one(fold) ? text
+                        : arena_printf(f->a, "%s. The first: %s",
+                                       attention_names_text(f, &fold->names), text);
+}
+
 static void describe_failed(const struct finder *f, const struct fold *fold,
                             struct attention_item *item)
 {
@@ -140,6 +162,7 @@ static void describe_failed(const struct finder *f, const struct fold *fold,
             ? arena_printf(f->a, "group %s has been Failed for %s%s", g->name, time,
                            g->persistent_online ? " and should be Online" : "")
             : arena_printf(f->a, "%s have been Failed for up to %s", subject(f, fold), time);
+    item->detail = with_names(f, fold, failure_in_words(f, g));
     item->does = plan_after_failure(f, g);
     item->advice = ask_why(f, fold);
 }
@@ -158,7 +181,13 @@ static void describe_offline(const struct finder *f, const struct fold *fold,
 {
     const struct view v = {.cluster = f->facts->cluster};
     const struct group *g = fold->oldest.group;
+    const struct why *why = g->nowhere.why.index != 0 ? &g->nowhere.why : &g->why;
+    struct phrase phrase;
 
+    item->detail =
+        with_names(f, fold,
+                   arena_printf(f->a, "%s is Offline on %s: %s", g->name, owner_name(f, fold),
+                                view_group_cause(&v, g, why, "Offline", &phrase)));
     item->text = arena_printf(f->a, "%s %s %s and should be Online", subject(f, fold),
                               is_one(fold) ? "has been Offline for" : "have been Offline for up to",
                               attention_time_since(f, item->since_ms));

@@ -1,4 +1,5 @@
 /* What needs care on the nodes. */
+#include "base/duration.h"
 #include "node/api/attention_private.h"
 
 /* Add an item whose text is "node NAME" and then `rest`. */
@@ -89,6 +90,23 @@ static void find_vacant(const struct finder *f, const struct member_facts *m, co
                                 n->name);
 }
 
+static const char *why_down(const struct finder *f, const struct member_facts *m,
+                            const struct node *n)
+{
+    const char *how = "It was lost";
+
+    if (n->why.cause == CAUSE_NODE_STOPPED)
+        how = "It was stopped in order";
+    else if (n->why.cause == CAUSE_JOINED)
+        how = "It was added, and has not come up yet";
+    else if (n->fencing.state == FENCING_CONFIRMED)
+        how = "It is known to be off";
+    else if (n->lapse.unheard_ms != 0)
+        how = arena_printf(f->a, "It was not heard of for %s",
+                           text_duration(f->a, n->lapse.unheard_ms));
+    return m->trouble != NULL ? arena_printf(f->a, "%s: %s", how, m->trouble) : how;
+}
+
 /* Nodes may differ in what they have heard of the reason, but each has this item. */
 static void find_down(const struct finder *f, const struct member_facts *m, const struct node *n)
 {
@@ -97,6 +115,7 @@ static void find_down(const struct finder *f, const struct member_facts *m, cons
     struct attention_item *item = add(f, ATTENTION_NODE_DOWN, m, rest);
 
     item->since_ms = n->since_ms;
+    item->detail = why_down(f, m, n);
     if (n->fencing.state == FENCING_UNDER_WAY)
         item->does = "fences the node";
     /* A known reason comes with its own remedy, which the general advice would contradict. */
@@ -151,11 +170,13 @@ static void find_pause(const struct finder *f, const struct member_facts *m, con
             item->advice = arena_printf(f->a, "`holdfast node resume %s` ends that", n->name);
     } else if (n->state == NODE_PAUSED) {
         item = add(f, ATTENTION_NODE_PAUSED, m, " is paused, and takes no groups");
+        item->detail = "It keeps what it runs, and is given no groups";
         item->since_ms = n->since_ms;
         item->advice = arena_printf(f->a, "`holdfast node resume %s`", n->name);
     }
     if (n->drain == DRAIN_FAILED) {
         item = add(f, ATTENTION_DRAIN_FAILED, m, " could not be drained");
+        item->detail = "Some groups could not move away, and are still there";
         item->since_ms = n->drain_why.stamp_ms;
         item->advice = arena_printf(f->a, "`holdfast why %s`", n->name);
     }
@@ -171,6 +192,8 @@ static void find_quarantine(const struct finder *f, const struct member_facts *m
         item = add(f, ATTENTION_NODE_QUARANTINED, m,
                    arena_printf(f->a, " is in quarantine, which ends in %s",
                                 attention_time_until(f, n->quarantined_until_ms)));
+        item->detail = arena_printf(f->a, "It was lost too often; the quarantine ends in %s",
+                                    attention_time_until(f, n->quarantined_until_ms));
         item->until_ms = n->quarantined_until_ms;
         item->does = "gives the node no groups until then";
         item->advice = arena_printf(f->a, "`holdfast node resume %s` ends it now", n->name);
@@ -198,6 +221,7 @@ static void find_fencing(const struct finder *f, const struct member_facts *m, c
     if (failed && node_awaits_fencing(c, n)) {
         item = add(f, ATTENTION_FENCING_BLOCKS, m,
                    " could not be fenced, and its groups wait for that");
+        item->detail = "Its groups start nowhere else before it is known to be off";
         item->since_ms = n->since_ms;
         item->advice =
             arena_printf(f->a, "see that it is off, then `holdfast fence confirm %s`", n->name);
@@ -209,6 +233,8 @@ static void find_fencing(const struct finder *f, const struct member_facts *m, c
         item = add(f, ATTENTION_FENCING_FAILED, m,
                    is_down ? " could not be fenced, and its groups do not wait for that"
                            : " could not be fenced");
+        item->detail = is_down ? "Its fence devices have failed; its groups do not wait for them"
+                               : "Its fence devices failed when they were last used";
         /* The failure stays on record even after the device is repaired. */
         if (!is_down)
             item->severity = SEVERITY_NOTICE;

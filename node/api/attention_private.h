@@ -29,6 +29,10 @@ const char *attention_names_text(const struct finder *f, const struct attention_
 const char *attention_time_since(const struct finder *f, uint64_t since_ms);
 const char *attention_time_until(const struct finder *f, uint64_t until_ms);
 
+/* Give a finished item its title and actions, and make a sentence of its `detail`. A rule sets
+ * `detail`, without the full stop, only if `text` would repeat the title. */
+void attention_complete(const struct finder *f, struct attention_item *item);
+
 void attention_of_cluster(const struct finder *f);
 void attention_of_nodes(const struct finder *f);
 void attention_of_groups(const struct finder *f);

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/clock.h"
 #include "base/error.h"
 #include "base/memory.h"
 #include "net/msgpack.h"
@@ -25,10 +26,21 @@ struct past_query {
     struct past_moment at;
     uint64_t limit;
     enum view_detail detail; /* Of the resources. */
+    bool overview;           /* Answer as cluster.overview does. */
+    uint64_t asked_ms;       /* Wall-clock time of the call. */
     uint32_t code;           /* Result of past_read(), as is `why`. */
     char *why;
     struct bytes answer;
 };
+
+/* Get the time that the answer speaks of: the one that was asked for, if it has come, else that of
+ * the last command. */
+static uint64_t moment_ms(const struct past_query *q, const struct cluster *past)
+{
+    bool by_time = q->at.stamp_ms <= q->asked_ms && cluster_index(past) != q->at.index;
+
+    return by_time ? q->at.stamp_ms : cluster_now_ms(past);
+}
 
 static void write_past(const struct past_query *q, struct cluster *past, struct sink *s)
 {
@@ -36,6 +48,10 @@ static void write_past(const struct past_query *q, struct cluster *past, struct 
      * not those at the requested time. */
     struct view v = {.cluster = past, .self = q->api->config.self};
 
+    if (q->overview) {
+        view_overview(&v, moment_ms(q, past), s);
+        return;
+    }
     sink_map(s, 6);
     sink_kv_uint(s, "index", cluster_index(past));
     sink_kv_uint(s, "time_ms", cluster_now_ms(past));
@@ -83,12 +99,14 @@ void serve_past(const struct request *r)
     bool has_index = value_get_uint(r->params, "index", &at.index);
     bool has_time = value_get_uint(r->params, "time_ms", &at.stamp_ms);
     enum view_detail detail = VIEW_ALL;
+    bool overview = value_is_str(value_get(r->params, "detail"), "overview");
     const char *text;
     struct past_query *q;
 
-    if (param_is_given(r->params, "detail") &&
+    if (param_is_given(r->params, "detail") && !overview &&
         (!value_get_str(r->params, "detail", 16, &text) || !view_detail_read(text, &detail))) {
-        rpc_reply_error(r->rpc, ERROR_INVALID_PARAMETER, "`detail` is all, state or name");
+        rpc_reply_error(r->rpc, ERROR_INVALID_PARAMETER,
+                        "`detail` is all, state, name or overview");
         return;
     }
     if (!has_index && !has_time) {
@@ -101,6 +119,8 @@ void serve_past(const struct request *r)
     q->request = r->rpc;
     q->at = at;
     q->detail = detail;
+    q->overview = overview;
+    q->asked_ms = clock_wall_ms();
     q->limit = cluster_index(replica_cluster(r->api->config.replica));
     work_queue_add(&r->api->histories, r->api->config.loop, r->rpc, &q->work, on_work,
                    on_work_done);

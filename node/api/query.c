@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/clock.h"
 #include "base/error.h"
 #include "base/memory.h"
 #include "consensus/consensus.h"
@@ -48,6 +49,13 @@ uint32_t answer_attention(const struct query *q, const struct view *v, struct si
 {
     (void)q;
     view_attention(v, s);
+    return 0;
+}
+
+uint32_t answer_overview(const struct query *q, const struct view *v, struct sink *s)
+{
+    (void)q;
+    view_overview(v, clock_wall_ms(), s);
     return 0;
 }
 

@@ -10,6 +10,7 @@ struct query;
 /* For the table: m->answer of calls that read the state. */
 uint32_t answer_status(const struct query *q, const struct view *v, struct sink *s);
 uint32_t answer_attention(const struct query *q, const struct view *v, struct sink *s);
+uint32_t answer_overview(const struct query *q, const struct view *v, struct sink *s);
 uint32_t answer_settings(const struct query *q, const struct view *v, struct sink *s);
 uint32_t answer_time(const struct query *q, const struct view *v, struct sink *s);
 uint32_t answer_nodes(const struct query *q, const struct view *v, struct sink *s);

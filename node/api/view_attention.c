@@ -57,13 +57,43 @@ static void gather_members(const struct view *v, struct attention_facts *facts, 
     facts->member_count = count;
 }
 
-static struct attention_facts gather(const struct view *v, struct arena *a)
+/* Return whether a majority was there at `now_ms`, which is after the last command of `c`. While
+ * there is one, the renewals of leases keep the log going. */
+static bool had_quorum(const struct cluster *c, uint64_t now_ms)
+{
+    const struct node *n = NULL;
+    uint32_t lease_ms = 0;
+
+    while ((n = cluster_next_node(c, n)) != NULL)
+        if (n->life.lease_ms > lease_ms)
+            lease_ms = n->life.lease_ms;
+    return lease_ms == 0 || now_ms <= cluster_now_ms(c) + lease_ms;
+}
+
+/* Of the past only the state is known: not who voted, nor what the nodes said of themselves. */
+static struct attention_facts gather_past(const struct view *v, uint64_t now_ms, struct arena *a)
+{
+    struct member_facts *members = arena_alloc(a, NODES_MAX * sizeof *members);
+    struct attention_facts facts = {.cluster = v->cluster,
+                                    .now_ms = now_ms,
+                                    .quorum = had_quorum(v->cluster, now_ms),
+                                    .as_of_ms = cluster_now_ms(v->cluster),
+                                    .has_data = true,
+                                    .members = members};
+    const struct node *n = NULL;
+
+    while ((n = cluster_next_node(v->cluster, n)) != NULL)
+        members[facts.member_count++] = (struct member_facts){.id = n->id, .name = n->name};
+    return facts;
+}
+
+static struct attention_facts gather(const struct view *v, uint64_t now_ms, struct arena *a)
 {
     enum { TEXT_BYTES = 300 };
     char *lack = arena_alloc(a, TEXT_BYTES);
     struct attention_facts facts = {
         .cluster = v->cluster,
-        .now_ms = clock_wall_ms(),
+        .now_ms = now_ms,
         .quorum = consensus_leader(v->consensus) != 0,
         .as_of_ms = view_copy_as_of_ms(v),
         .has_data = view_copy_has_data(v),
@@ -75,15 +105,33 @@ static struct attention_facts gather(const struct view *v, struct arena *a)
     return facts;
 }
 
+void view_attention_facts(const struct view *v, uint64_t now_ms, struct arena *a,
+                          struct attention_facts *ret)
+{
+    *ret = v->consensus != NULL ? gather(v, now_ms, a) : gather_past(v, now_ms, a);
+}
+
 /* ----------------------------------------------------------------- answer */
 
-static void view_item(const struct attention_item *item, struct sink *s)
+static void view_action(const struct attention_action *action, struct sink *s)
+{
+    sink_map(s, 4);
+    sink_kv_str(s, "label", action->label);
+    sink_kv_str(s, "method", action->method);
+    sink_kv_map(s, "params", action->option != NULL ? 2 : 1);
+    sink_kv_str(s, "name", action->name);
+    if (action->option != NULL)
+        sink_kv_bool(s, action->option, action->option_value);
+    sink_kv_bool(s, "destructive", action->destructive);
+}
+
+void view_attention_item(const struct attention_item *item, struct sink *s)
 {
     const struct attention_kind_info *kind = attention_kind_info(item->kind);
     unsigned count = item->names.count;
     unsigned named = count < ATTENTION_NAMES_MAX ? count : ATTENTION_NAMES_MAX;
 
-    sink_map(s, 11);
+    sink_map(s, 13);
     sink_kv_str(s, "key", item->key);
     sink_kv_str(s, "kind", kind->name);
     sink_kv_str(s, "severity", severity_name(item->severity));
@@ -94,15 +142,19 @@ static void view_item(const struct attention_item *item, struct sink *s)
     sink_kv_uint(s, "count", count);
     sink_kv_uint(s, "since_ms", item->since_ms);
     sink_kv_uint(s, "until_ms", item->until_ms);
+    sink_kv_str(s, "title", item->title);
     sink_kv_str(s, "text", item->text);
     sink_kv_str(s, "does", item->does);
     sink_kv_str(s, "advice", item->advice);
+    sink_kv_array(s, "actions", item->action_count);
+    for (unsigned i = 0; i < item->action_count; i++)
+        view_action(&item->actions[i], s);
 }
 
 void view_attention(const struct view *v, struct sink *s)
 {
     struct arena a = {0};
-    const struct attention_facts facts = gather(v, &a);
+    const struct attention_facts facts = gather(v, clock_wall_ms(), &a);
     struct attention found;
 
     attention_find(&facts, &found);
@@ -112,7 +164,7 @@ void view_attention(const struct view *v, struct sink *s)
     view_copy(v, s);
     sink_kv_array(s, "items", found.count);
     for (unsigned i = 0; i < found.count; i++)
-        view_item(&found.items[i], s);
+        view_attention_item(&found.items[i], s);
     attention_release(&found);
     arena_release(&a);
 }

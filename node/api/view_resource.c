@@ -63,7 +63,7 @@ static bool tells_ready(const struct resource *r)
     return false;
 }
 
-static bool is_wanted(const struct resource *r)
+bool view_resource_is_wanted(const struct resource *r)
 {
     return r->persistent < 0 ? r->group->persistent_online : r->persistent > 0;
 }
@@ -78,7 +78,8 @@ static const char *recovery_step(const struct resource *r)
         return NULL;
     if (r->restart_at_ms != 0 || resource_will_start(r))
         return "restart";
-    if (operation_runs(op) && op->target != 0 && op->target != r->group->owner && is_wanted(r))
+    if (operation_runs(op) && op->target != 0 && op->target != r->group->owner &&
+        view_resource_is_wanted(r))
         return operation_kind_name(op->kind);
     return NULL;
 }

@@ -92,6 +92,8 @@ void view_fencing(const struct view *v, struct sink *s);
 void view_status(const struct view *v, struct sink *s);
 /* Write what needs care: docs/attention.md. Only for a view of the present. */
 void view_attention(const struct view *v, struct sink *s);
+/* Write all that a console shows, as of the wall-clock time `now_ms`: docs/overview.md. */
+void view_overview(const struct view *v, uint64_t now_ms, struct sink *s);
 /* Count all voters, and the voters that are up. A voter that the state does not know counts as not
  * up: it has never been up, or it was evicted and votes only until other nodes can. `down` marks
  * further nodes to treat as down, one bit per node in the order of cluster_next_node(). */

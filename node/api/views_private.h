@@ -94,6 +94,16 @@ void view_bits(const char *key, uint32_t bits, const struct bit_name *names, uns
  * waits for fencing, or for a TerminateBudget. */
 bool view_resource_may_still_run(const struct view *v, const struct resource *r);
 
+/* Return whether the administrator wants `r` online. */
+bool view_resource_is_wanted(const struct resource *r);
+
+struct attention_facts;
+struct attention_item;
+/* Gather what attention_find() needs, as of `now_ms`. Texts are in `a`, or borrowed. */
+void view_attention_facts(const struct view *v, uint64_t now_ms, struct arena *a,
+                          struct attention_facts *ret);
+void view_attention_item(const struct attention_item *item, struct sink *s);
+
 /* Get the `cause_text` of an event. */
 const char *view_event_cause(const struct view *v, const struct event *e, struct phrase *ret);
 /* Write who gave a command, or nil. */

@@ -10,6 +10,7 @@ KINDS = {
     "cluster.status": Kind.READS,
     "cluster.attention": Kind.READS,
     "cluster.risk": Kind.READS,
+    "cluster.overview": Kind.READS,
     "cluster.time": Kind.READS,
     "cluster.get": Kind.READS,
     "cluster.set": Kind.COMMAND,
@@ -594,6 +595,9 @@ class ClusterCalls(Family[Read, Changed]):
 
     def risk(self, *, stale: bool | None = None) -> Read:
         return self._read("cluster.risk", {"stale": stale})
+
+    def overview(self, *, stale: bool | None = None) -> Read:
+        return self._read("cluster.overview", {"stale": stale})
 
     def time(self, *, stale: bool | None = None) -> Read:
         return self._read("cluster.time", {"stale": stale})

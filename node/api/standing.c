@@ -1,0 +1,127 @@
+#include "node/api/standing.h"
+
+#include "node/api/views_private.h"
+
+/* ----------------------------------------------------------------- groups */
+
+static struct standing without_quorum(const struct group *g)
+{
+    if (g->state == GROUP_OFFLINE && !g->persistent_online)
+        return (struct standing){SIGN_OFF, "Offline, as wanted"};
+    if (g->state == GROUP_ONLINE || g->state == GROUP_PARTIAL_ONLINE)
+        return (struct standing){SIGN_CRITICAL, "was Online"};
+    return (struct standing){SIGN_CRITICAL, g->state == GROUP_FAILED    ? "Failed"
+                                            : g->state == GROUP_OFFLINE ? "Offline"
+                                                                        : "was changing"};
+}
+
+static const char *word_of_operation(const struct view *v, const struct group *g, struct arena *a)
+{
+    const struct operation *op = &g->operation;
+
+    if (op->target != 0 && op->target != g->owner)
+        return arena_printf(a, "moving to %s", view_node_name(v, op->target));
+    if (op->kind == OPERATION_OFFLINE)
+        return "stopping";
+    return op->kind == OPERATION_RESTART ? "restarting" : "starting";
+}
+
+static const char *word_of_wait(enum cause wait)
+{
+    switch (wait) {
+    case CAUSE_WAITS_FOR_LOCK:
+        return "waits for a lock";
+    case CAUSE_WAITS_FOR_CAPACITY:
+        return "waits for room";
+    case CAUSE_WAITS_FOR_NODE:
+        return "waits for a node";
+    default:
+        return "waits its turn";
+    }
+}
+
+/* Judge a group that is Offline and should run. */
+static struct standing of_missing(const struct view *v, const struct group *g, struct arena *a)
+{
+    if (view_group_may_still_run(v, g))
+        return (struct standing){SIGN_CRITICAL, "waits for fencing"};
+    if (g->operation.queued)
+        return (struct standing){SIGN_CRITICAL, word_of_wait(g->operation.wait)};
+    if (group_awaits_owner(v->cluster, g) || view_cold_start_at_ms(v, g) != 0)
+        return (struct standing){SIGN_WARNING,
+                                 arena_printf(a, "waits for %s", view_node_name(v, g->owner))};
+    if (view_group_recovers(v, g))
+        return (struct standing){SIGN_BUSY, "waits its turn"};
+    return (struct standing){SIGN_CRITICAL, "Offline"};
+}
+
+static bool lacks_wanted_resource(const struct group *g)
+{
+    for (unsigned i = 0; i < g->resource_count; i++)
+        if (!sign_is_as_wanted(standing_of_resource(g->resources[i], true)))
+            return true;
+    return false;
+}
+
+struct standing standing_of_group(const struct view *v, const struct group *g, bool quorum,
+                                  struct arena *a)
+{
+    if (!quorum)
+        return without_quorum(g);
+    if (g->state == GROUP_PENDING && view_obstructed_resource(g) != NULL)
+        return (struct standing){SIGN_CRITICAL, "cannot be stopped"};
+    if (g->ending_ms != 0)
+        return (struct standing){SIGN_WARNING, "may still be ending"};
+    if (operation_runs(&g->operation))
+        return (struct standing){SIGN_BUSY, word_of_operation(v, g, a)};
+    if (g->state == GROUP_FAILED)
+        return view_group_recovers(v, g) ? (struct standing){SIGN_BUSY, "restarting"}
+                                         : (struct standing){SIGN_CRITICAL, "Failed"};
+    if (g->state == GROUP_PENDING)
+        return (struct standing){SIGN_BUSY, "restarting"};
+    if (g->state == GROUP_OFFLINE && g->persistent_online)
+        return of_missing(v, g, a);
+    if (g->operation.queued)
+        return (struct standing){SIGN_WARNING, word_of_wait(g->operation.wait)};
+    if (g->state == GROUP_PARTIAL_ONLINE)
+        return (struct standing){lacks_wanted_resource(g) ? SIGN_WARNING : SIGN_OK,
+                                 "Partly online"};
+    return g->state == GROUP_ONLINE ? (struct standing){SIGN_OK, "Online"}
+                                    : (struct standing){SIGN_OFF, "Offline, as wanted"};
+}
+
+/* -------------------------------------------------------- resources, nodes */
+
+enum sign standing_of_resource(const struct resource *r, bool quorum)
+{
+    enum resource_state state = resource_visible_state(r);
+
+    if (state == RESOURCE_OFFLINE && !view_resource_is_wanted(r))
+        return SIGN_OFF;
+    if (!quorum || state == RESOURCE_FAILED)
+        return SIGN_CRITICAL;
+    if (state == RESOURCE_ONLINE)
+        return r->embedded_failure ? SIGN_WARNING : SIGN_OK;
+    return state == RESOURCE_OFFLINE ? SIGN_WARNING : SIGN_BUSY;
+}
+
+struct standing standing_of_node(const struct node *n)
+{
+    if (n->fencing.state == FENCING_UNDER_WAY)
+        return (struct standing){SIGN_CRITICAL, "being fenced"};
+    if (n->state == NODE_DOWN && n->why.cause == CAUSE_JOINED)
+        return (struct standing){SIGN_BUSY, "joining"};
+    if (n->state == NODE_DOWN)
+        return (struct standing){SIGN_CRITICAL, "Down"};
+    if (n->leaving)
+        return (struct standing){SIGN_BUSY, "stopping"};
+    if (n->drain == DRAIN_IN_PROGRESS)
+        return (struct standing){SIGN_BUSY, "draining"};
+    if (n->quarantined_until_ms != 0)
+        return (struct standing){SIGN_WARNING, "in quarantine"};
+    if (n->log != LOG_CURRENT || n->disk_low)
+        return (struct standing){SIGN_WARNING, "disk full or slow"};
+    if (n->state == NODE_PAUSED)
+        return (struct standing){n->drain == DRAIN_FAILED ? SIGN_WARNING : SIGN_OFF, "Paused"};
+    return (struct standing){SIGN_OK, "Up"};
+}

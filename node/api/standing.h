@@ -1,0 +1,21 @@
+/* How a group, a resource or a node stands, as a mark and a word that any console can show:
+ * docs/overview.md. Pure. */
+#ifndef HOLDFAST_NODE_API_STANDING_H
+#define HOLDFAST_NODE_API_STANDING_H
+
+#include "node/api/views.h"
+#include "node/stories/sign.h"
+
+struct standing {
+    enum sign sign;
+    const char *word; /* Static, or in the arena that was given. */
+};
+
+/* Without a `quorum` the state is only what was last known, and nothing is shown as running. */
+struct standing standing_of_group(const struct view *v, const struct group *g, bool quorum,
+                                  struct arena *a);
+enum sign standing_of_resource(const struct resource *r, bool quorum);
+/* Only for a cluster with a quorum. */
+struct standing standing_of_node(const struct node *n);
+
+#endif
