@@ -54,6 +54,8 @@ NODE      := $(call objects,$(call sources,node))
 DEFINITION := $(call objects,$(call sources,definition))
 CLI       := $(call objects,$(call sources,cli)) $(DEFINITION)
 CLUSAPI   := $(call objects,$(call sources,clusapi))
+# A main.c in a folder of web/ is a program of its own.
+WEB       := $(call objects,$(filter-out %/main.c,$(call sources,web))) $(BUILD)/web/page.o
 # What properties there are and what they mean, as plain data: for the command.
 PROPERTIES := $(call objects,groupmgr/state/common_table.c groupmgr/state/common_meaning.c \
     groupmgr/state/expression.c $(TYPES_DATA))
@@ -69,6 +71,7 @@ LIBS_CLIENT  := -lmsgpackc
 LIBS_NET     := -luv -lmsgpackc
 LIBS_TLS     := -lgnutls
 LIBS_NODE    := -lraft -linih -lz
+LIBS_WEB     := -lmicrohttpd -linih -lz
 
 # Each folder of resources/types/ with a driver.c makes a driver. Its file libs, if it has one,
 # names the libraries that it needs, as pkg-config knows them.
@@ -80,6 +83,7 @@ driver_own   = $(call objects,$(filter-out %/type.c,$(wildcard resources/types/$
 driver_flags = $(if $(wildcard resources/types/$(1)/libs),$(shell pkg-config $(2) $(file <resources/types/$(1)/libs)))
 
 PROGRAMS := $(BUILD)/holdfastd $(BUILD)/holdfast-monitor $(BUILD)/holdfast $(BUILD)/libclusapi.so $(DRIVERS)
+PROGRAMS += $(BUILD)/holdfast-web
 
 .PHONY: all build help
 all:
@@ -96,6 +100,15 @@ $(BUILD)/holdfast-monitor: $(BUILD)/resources/main.o $(RESOURCES) $(PLAINNET) $(
 $(BUILD)/holdfast: $(BUILD)/cli/main.o $(CLI) $(PROPERTIES) $(CLIENTNET) $(BASE)
 	@$(if $(V),,echo "  LINK  $@")
 	$(Q)$(CC) $(LDFLAGS) -o $@ $^ -ljansson $(LIBS_CLIENT) $(LIBS_TLS) $(LIBS_BASE)
+$(BUILD)/holdfast-web: $(BUILD)/web/main.o $(WEB) $(CLIENTNET) $(BASE)
+	@$(if $(V),,echo "  LINK  $@")
+	$(Q)$(CC) $(LDFLAGS) -o $@ $^ $(LIBS_WEB) $(LIBS_CLIENT) $(LIBS_TLS) $(LIBS_BASE)
+# The files of the page, as a table in C. The folder itself is listed, so that a removal counts.
+$(BUILD)/web/page.o: scripts/embed web/assets.h $(shell find web/page 2>/dev/null)
+	@mkdir -p $(@D)
+	@$(if $(V),,echo "  EMBED $@")
+	$(Q)scripts/embed web/page > $(@:.o=.c)
+	$(Q)$(CC) $(CPPFLAGS) $(filter-out -MMD -MP,$(CFLAGS)) -c -o $@ $(@:.o=.c)
 # -Bsymbolic-functions: the library calls its own SetEvent(), also if a program has one.
 $(BUILD)/libclusapi.so: $(CLUSAPI) $(CLIENTNET) $(BASE)
 	@$(if $(V),,echo "  LINK  $@")
@@ -139,11 +152,11 @@ python: python-build
 # part and those below it: what does not belong does not link.
 unit = $(BUILD)/tests/unit-$(1)
 tests_of = $(call objects,$(wildcard tests/$(1)/*.c) tests/no_certificates.c)
-UNITS := $(foreach p,$(PARTS) cli clusapi,$(if $(wildcard tests/$(p)/*.c),$(call unit,$(p))))
+UNITS := $(foreach p,$(PARTS) cli clusapi web,$(if $(wildcard tests/$(p)/*.c),$(call unit,$(p))))
 # Criterion's assertions are large macros: optimized, and checked for undefined behaviour, they
 # take three times as long to compile. The code under test keeps both.
 ifeq ($(MODE),debug)
-$(foreach p,$(PARTS) cli clusapi,$(BUILD)/tests/$(p)/%.o): CFLAGS += -O0 -fno-sanitize=undefined
+$(foreach p,$(PARTS) cli clusapi web,$(BUILD)/tests/$(p)/%.o): CFLAGS += -O0 -fno-sanitize=undefined
 endif
 
 $(BUILD)/tests/unit-base: $(call tests_of,base) $(BASE)
@@ -191,14 +204,17 @@ $(BUILD)/tests/unit-node: $(call tests_of,node) $(NODE) $(CONSENSUS) $(RESOURCES
 $(BUILD)/tests/unit-cli: $(call tests_of,cli) $(CLI) $(PROPERTIES) $(CLIENTNET) $(BASE)
 	@$(if $(V),,echo "  LINK  $@")
 	$(Q)$(CC) $(LDFLAGS) -o $@ $^ -lcriterion -ljansson $(LIBS_CLIENT) $(LIBS_TLS) $(LIBS_BASE)
+$(BUILD)/tests/unit-web: $(call tests_of,web) $(WEB) $(CLIENTNET) $(BASE)
+	@$(if $(V),,echo "  LINK  $@")
+	$(Q)$(CC) $(LDFLAGS) -o $@ $^ -lcriterion $(LIBS_WEB) $(LIBS_CLIENT) $(LIBS_TLS) $(LIBS_BASE)
 $(BUILD)/tests/unit-clusapi: $(call tests_of,clusapi) $(CLUSAPI) $(CLIENTNET) $(BASE)
 	@$(if $(V),,echo "  LINK  $@")
 	$(Q)$(CC) $(LDFLAGS) -o $@ $^ -lcriterion $(LIBS_CLIENT) $(LIBS_TLS) $(LIBS_BASE)
 $(BUILD)/tests/clusapi/%.o: CPPFLAGS += -Iclusapi/include -DHOLDFAST_C_PRINTF
 
 # `make unit-base` and its kin: build with sanitizers and run one part's tests.
-.PHONY: $(addprefix unit-,$(PARTS) cli clusapi)
-$(addprefix unit-,$(PARTS) cli clusapi):
+.PHONY: $(addprefix unit-,$(PARTS) cli clusapi web)
+$(addprefix unit-,$(PARTS) cli clusapi web):
 	@$(MAKE) --no-print-directory MODE=debug build/debug$(if $(filter-out gcc cc,$(CC)),-$(notdir $(CC)))/tests/$@
 	LSAN_OPTIONS=suppressions=tests/lsan.supp:print_suppressions=0 \
 	    build/debug$(if $(filter-out gcc cc,$(CC)),-$(notdir $(CC)))/tests/$@
@@ -266,6 +282,15 @@ test-security:
 	@$(MAKE) --no-print-directory -j$$(nproc) MODE=release build faults-build
 	@HOLDFAST_TEST_LONG=1 HOLDFAST_TEST_MODE=release /usr/bin/python3 -m pytest -q -rfEs \
 	    -p no:cacheprovider tests/security
+
+# `make test-web`: holdfast-web and its page, with the tests that take long. One at a time: some of
+# them measure.
+.PHONY: test-web
+test-web:
+	@scripts/deps --tests
+	@$(MAKE) --no-print-directory -j$$(nproc) MODE=release build
+	@HOLDFAST_TEST_LONG=1 HOLDFAST_TEST_MODE=release /usr/bin/python3 -m pytest -q -rfEs \
+	    -p no:cacheprovider tests/web
 
 # `make lint`: the linters, on what has changed (docs/internals/testing.md).
 .PHONY: lint
@@ -399,9 +424,10 @@ help:
 	@echo "make test       all tests that need no container engine"
 	@echo "make test-types  guests, agents, addresses, disks, containers, with the tests that take long"
 	@echo "make test-security  identities, rights and limits, with the tests that take long"
+	@echo "make test-web   the console, REST and metrics, with the tests that take long"
 	@echo "make test-kernel  out-of-memory killer, watchdogs, frozen disks, on Debian's kernel, emulated"
 	@echo "make lint       the linters, on what has changed; a part of make test"
-	@echo "make unit-PART  one part's unit tests: $(PARTS) cli clusapi"
+	@echo "make unit-PART  one part's unit tests: $(PARTS) cli clusapi web"
 	@echo "make sim        SEEDS=200 histories of simulated clusters, FROM=1"
 	@echo "make log-lives  SEEDS=200 histories of a log on real files and a failing disk, FROM=1"
 	@echo "make scenarios  the group manager's golden scenarios; ACCEPT=1 writes them anew"

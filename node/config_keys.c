@@ -343,6 +343,8 @@ int config_on_key(void *user, const char *section, const char *name, const char 
     bool section_known = false;
 
     l->in_peers = false;
+    if (strcmp(section, "web") == 0) /* holdfast-web reads and judges this section. */
+        return 1;
     for (unsigned i = 0; i < KEY_COUNT; i++) {
         const struct key *k = &keys[i];
         if (strcmp(k->section, section) != 0)

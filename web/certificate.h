@@ -1,0 +1,26 @@
+/* The certificate that holdfast-web shows: the one of `[web] certificate`, or an own one that is
+ * signed by its own key. Failures are logged. */
+#ifndef HOLDFAST_WEB_CERTIFICATE_H
+#define HOLDFAST_WEB_CERTIFICATE_H
+
+#include <gnutls/gnutls.h>
+
+#include "web/config.h"
+#include "web/names.h"
+
+struct certificate;
+
+/* Load the certificate, and log its fingerprint. The own one is made first if it is missing, about
+ * to expire, or lacks one of `names`. Both arguments are borrowed. Returns NULL on failure. */
+struct certificate *certificate_new(const struct web_config *config, const struct names *names);
+void certificate_free(struct certificate *c); /* No session may be left. */
+/* Do as certificate_new() does, for later sessions. On failure the old certificate stays. */
+bool certificate_reload(struct certificate *c);
+/* Make `session` show the certificate. Any thread. */
+void certificate_show(struct certificate *c, gnutls_session_t session);
+
+/* See to it that the PEM file `path` holds a key and an own certificate that is valid for `names`.
+ * Used by certificate_new(). */
+bool certificate_own_provide(const char *path, const struct names *names);
+
+#endif

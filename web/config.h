@@ -1,0 +1,32 @@
+/* The settings of holdfast-web: the section [web] of holdfast.conf, and the name and the socket of
+ * the node. holdfastd judges the other sections. docs/web.md describes the keys. */
+#ifndef HOLDFAST_WEB_CONFIG_H
+#define HOLDFAST_WEB_CONFIG_H
+
+#include <stdio.h>
+
+#include "net/address.h"
+#include "web/login/login.h"
+
+enum { WEB_PORT = 7443 };
+
+/* All texts are owned. */
+struct web_config {
+    char *node;            /* [node] name. */
+    char *socket;          /* [node] socket. */
+    char *data;            /* The folder of holdfast-web itself. */
+    struct address listen; /* For HTTPS. */
+    struct address plain;  /* For plain HTTP, on loopback; port 0: none. */
+    char *certificate;     /* NULL, as `key` is then: an own certificate, kept in `data`. */
+    char *key;
+    char *hosts;              /* More names of this server, between blanks or commas; or NULL. */
+    bool client_certificates; /* The TLS handshake asks the caller for a certificate. */
+    enum role anonymous;      /* The role of a visitor who is not logged in. */
+};
+
+/* Read the file. Returns 0 with a configuration to release, or an error code after writing each
+ * fault to `errors` as "PATH:LINE: text". */
+uint32_t web_config_load(const char *path, FILE *errors, struct web_config *ret);
+void web_config_release(struct web_config *c);
+
+#endif

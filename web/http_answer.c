@@ -1,0 +1,112 @@
+#include <assert.h>
+#include <stdlib.h>
+
+#include "web/http_private.h"
+#include "web/json.h"
+
+static const struct http_pair default_headers[] = {
+    {"Cache-Control", "no-store"},
+    {"Content-Security-Policy", "default-src 'self'; img-src 'self' data:; base-uri 'none'; "
+                                "form-action 'self'; frame-ancestors 'none'"},
+    {"X-Content-Type-Options", "nosniff"},
+    {"X-Frame-Options", "DENY"},
+    {"Referrer-Policy", "same-origin"},
+    {"Cross-Origin-Opener-Policy", "same-origin"},
+    {"Cross-Origin-Resource-Policy", "same-origin"},
+};
+
+void http_add_header(struct exchange *x, const char *name, const char *value)
+{
+    struct request *r = request_of(x);
+    struct answer_header *h = arena_alloc(x->arena, sizeof *h);
+
+    h->pair.name = arena_strndup(x->arena, name, strlen(name));
+    h->pair.value = arena_strndup(x->arena, value, strlen(value));
+    h->next = r->headers;
+    r->headers = h;
+}
+
+void http_answer_bytes(struct exchange *x, unsigned status, const char *type, struct bytes *body)
+{
+    assert(x->status == 0);
+    x->status = status;
+    request_of(x)->answer = *body;
+    *body = (struct bytes)BYTES_INIT;
+    if (type != NULL)
+        http_add_header(x, "Content-Type", type);
+}
+
+void http_answer(struct exchange *x, unsigned status, const char *type, const void *data,
+                 size_t len)
+{
+    struct bytes body = BYTES_INIT;
+
+    bytes_append(&body, data, len);
+    http_answer_bytes(x, status, type, &body);
+}
+
+void http_answer_json(struct exchange *x, unsigned status, const struct value *v)
+{
+    struct bytes body = BYTES_INIT;
+
+    json_write(&body, v);
+    bytes_append(&body, "\n", 1);
+    http_answer_bytes(x, status, "application/json", &body);
+}
+
+bool http_answer_unchanged(struct exchange *x, const char *etag)
+{
+    const char *known = http_header(x, "If-None-Match");
+
+    http_add_header(x, "ETag", etag);
+    if (known == NULL || strstr(known, etag) == NULL)
+        return false;
+    http_answer(x, 304, NULL, NULL, 0);
+    return true;
+}
+
+static struct MHD_Response *response_make(struct request *r)
+{
+    struct MHD_Response *response = r->stream;
+
+    if (response != NULL) {
+        r->stream = NULL;
+        return response;
+    }
+    response =
+        MHD_create_response_from_buffer(r->answer.len, r->answer.data, MHD_RESPMEM_MUST_FREE);
+    if (response != NULL)
+        r->answer = (struct bytes)BYTES_INIT;
+    return response;
+}
+
+enum MHD_Result request_send(struct request *r)
+{
+    struct MHD_Response *response = response_make(r);
+    enum MHD_Result result = MHD_NO;
+
+    assert(r->x.status != 0);
+    if (response != NULL) {
+        for (const struct answer_header *h = r->headers; h != NULL; h = h->next)
+            MHD_add_response_header(response, h->pair.name, h->pair.value);
+        for (size_t i = 0; i < sizeof default_headers / sizeof default_headers[0]; i++)
+            if (MHD_get_response_header(response, default_headers[i].name) == NULL)
+                MHD_add_response_header(response, default_headers[i].name,
+                                        default_headers[i].value);
+        result = MHD_queue_response(r->connection, r->x.status, response);
+        MHD_destroy_response(response);
+    }
+    request_release(r);
+    return result;
+}
+
+void request_release(struct request *r)
+{
+    if (r->stream != NULL)
+        MHD_destroy_response(r->stream);
+    r->stream = NULL;
+    r->headers = NULL;
+    bytes_release(&r->answer);
+    bytes_release(&r->body);
+    arena_release(&r->arena);
+}

@@ -1,0 +1,39 @@
+/* Shared by the files that know libmicrohttpd: http_server.c receives requests, http_request.c
+ * reads them, http_answer.c and http_stream.c make the answers. */
+#ifndef HOLDFAST_WEB_HTTP_PRIVATE_H
+#define HOLDFAST_WEB_HTTP_PRIVATE_H
+
+#include <microhttpd.h>
+
+#include "web/http.h"
+
+struct answer_header {
+    struct answer_header *next;
+    struct http_pair pair;
+};
+
+struct request {
+    struct exchange x; /* First, so that a pointer to one is a pointer to the other. */
+    struct arena arena;
+    struct MHD_Connection *connection;
+    struct seat *seat; /* web/seats.h */
+    const struct route *route;
+    struct bytes body;
+    struct answer_header *headers; /* In the arena. */
+    struct bytes answer;
+    struct MHD_Response *stream; /* Instead of `answer`. */
+};
+
+static inline struct request *request_of(struct exchange *x)
+{
+    return (struct request *)x;
+}
+
+/* Decode the query into the exchange. If it is malformed, answer with 400. */
+void request_read_query(struct request *r);
+/* Hand the answer to libmicrohttpd, and free all that the request holds but the struct itself. */
+enum MHD_Result request_send(struct request *r);
+/* Free all that the request holds but the struct itself. May be called again. */
+void request_release(struct request *r);
+
+#endif

@@ -1,0 +1,66 @@
+#include "web/link.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "base/error.h"
+#include "base/memory.h"
+
+enum { CONNECT_MS = 2000 };
+
+struct link {
+    struct address address;
+};
+
+struct link *link_new(const char *socket)
+{
+    struct link *l = xcalloc(1, sizeof *l);
+
+    l->address.is_unix = true;
+    snprintf(l->address.host, sizeof l->address.host, "%s", socket);
+    return l;
+}
+
+void link_free(struct link *l)
+{
+    free(l);
+}
+
+static uint32_t connect_daemon(struct link *l, struct arena *a, struct client **ret,
+                               const char **ret_message)
+{
+    char *why = NULL;
+
+    if (client_open(&l->address, CONNECT_MS, ret, &why) == 0)
+        return 0;
+    *ret_message = arena_printf(a, "holdfastd cannot be reached on this node: %s", why);
+    free(why);
+    return RPC_S_SERVER_UNAVAILABLE;
+}
+
+uint32_t link_open(struct link *l, const struct visitor *visitor, struct arena *a,
+                   struct client **ret, const char **ret_message)
+{
+    (void)visitor;
+    return connect_daemon(l, a, ret, ret_message);
+}
+
+void link_close(struct link *l, struct client *c)
+{
+    (void)l;
+    client_close(c);
+}
+
+uint32_t link_call(struct link *l, const struct visitor *visitor, const char *method,
+                   const struct bytes *params, unsigned timeout_ms, struct arena *a,
+                   const struct value **ret_result, const char **ret_message)
+{
+    struct client *c;
+    uint32_t code = link_open(l, visitor, a, &c, ret_message);
+
+    if (code != 0)
+        return code;
+    code = client_call(c, method, params, timeout_ms, a, ret_result, ret_message);
+    link_close(l, c);
+    return code;
+}

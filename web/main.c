@@ -1,0 +1,174 @@
+/* holdfast-web: the console, the REST API and the metrics of one node (docs/web.md). */
+#include <getopt.h>
+#include <signal.h>
+#include <stdlib.h>
+#include <sys/signalfd.h>
+#include <unistd.h>
+
+#include "base/config_text.h"
+#include "base/log.h"
+#include "base/version.h"
+#include "web/door.h"
+#include "web/link.h"
+
+enum { EXIT_USAGE = 2, SWEEP_MS = 500 };
+
+static const char usage[] =
+    "Usage: holdfast-web [--config FILE] [--check]\n"
+    "\n"
+    "Serves the console, the REST API and the metrics of this node over HTTPS. The\n"
+    "settings are in the section [web] of the configuration file.\n"
+    "\n"
+    "  --config FILE  the configuration file; default " CONFIG_DEFAULT "\n"
+    "  --check        check the settings and the certificate, and end\n"
+    "  --version      print the version\n"
+    "  --help         print this text\n"
+    "\n"
+    "SIGHUP reads the certificate again. SIGTERM and SIGINT end the program.\n";
+
+/* Block the signals, in this thread and all later ones. Returns a descriptor that tells them. */
+static int signals_open(void)
+{
+    sigset_t set;
+
+    signal(SIGPIPE, SIG_IGN);
+    sigemptyset(&set);
+    sigaddset(&set, SIGHUP);
+    sigaddset(&set, SIGINT);
+    sigaddset(&set, SIGTERM);
+    sigprocmask(SIG_BLOCK, &set, NULL);
+    return signalfd(-1, &set, SFD_NONBLOCK | SFD_CLOEXEC);
+}
+
+/* Serve until a signal says to stop. */
+static int serve(const struct web *web, struct door *door, struct certificate *certificate,
+                 int signals)
+{
+    struct seats *seats = seats_new();
+    struct http_server *server = http_server_new(web, seats, certificate);
+    struct signalfd_siginfo got;
+
+    if (server == NULL) {
+        log_error("web", "the HTTP server cannot be started");
+        seats_free(seats);
+        return EXIT_FAILURE;
+    }
+    for (;;) {
+        door_serve(door, server, signals, SWEEP_MS);
+        seats_sweep(seats);
+        if (read(signals, &got, sizeof got) != sizeof got)
+            continue;
+        if (got.ssi_signo != SIGHUP)
+            break;
+        certificate_reload(certificate);
+    }
+    log_info("web", "stopping");
+    http_server_free(server);
+    seats_free(seats);
+    return EXIT_SUCCESS;
+}
+
+/* Make the parts that handlers use, serve, and free them. */
+static int run_parts(struct web *web, struct door *door, struct certificate *certificate,
+                     int signals)
+{
+    web->link = link_new(web->config->socket);
+
+    int status = serve(web, door, certificate, signals);
+
+    link_free(web->link);
+    return status;
+}
+
+static int run(const struct web_config *config, const struct names *names)
+{
+    struct web web = {.config = config, .names = names};
+    int signals = signals_open();
+    int status = EXIT_FAILURE;
+
+    struct certificate *certificate = certificate_new(config, names);
+    if (certificate == NULL)
+        goto close_signals;
+    struct door *door = door_new(config);
+    if (door == NULL)
+        goto free_certificate;
+    status = run_parts(&web, door, certificate, signals);
+    door_free(door);
+free_certificate:
+    certificate_free(certificate);
+close_signals:
+    close(signals);
+    return status;
+}
+
+/* The own certificate is not checked: that would make it, perhaps as the wrong user. */
+static int check(const struct web_config *config, const struct names *names)
+{
+    char listen[300];
+
+    if (config->certificate != NULL) {
+        struct certificate *certificate = certificate_new(config, names);
+
+        if (certificate == NULL)
+            return EXIT_FAILURE;
+        certificate_free(certificate);
+    }
+    printf("https://%s/\n", address_format(&config->listen, listen, sizeof listen));
+    return EXIT_SUCCESS;
+}
+
+static int start(const char *path, bool only_check)
+{
+    struct web_config config;
+    struct names names;
+
+    if (web_config_load(path, stderr, &config) != 0)
+        return EXIT_USAGE;
+    log_open(NULL, config.node, LOG_INFO_);
+    names_init(&names, &config);
+    int status = only_check ? check(&config, &names) : run(&config, &names);
+    names_release(&names);
+    log_close();
+    web_config_release(&config);
+    return status;
+}
+
+int main(int argc, char **argv)
+{
+    static const struct option options[] = {
+        {"config", required_argument, NULL, 'c'},
+        {"check", no_argument, NULL, 'k'},
+        {"version", no_argument, NULL, 'V'},
+        {"help", no_argument, NULL, 'h'},
+        {0},
+    };
+    const char *path = CONFIG_DEFAULT;
+    char version[VERSION_BYTES_MAX + 1];
+    bool only_check = false;
+
+    for (int option; (option = getopt_long(argc, argv, "c:h", options, NULL)) != -1;) {
+        switch (option) {
+        case 'c':
+            path = optarg;
+            break;
+        case 'k':
+            only_check = true;
+            break;
+        case 'V':
+            program_version(version);
+            printf("holdfast-web %s\n", version);
+            return EXIT_SUCCESS;
+        case 'h':
+            fputs(usage, stdout);
+            return EXIT_SUCCESS;
+        default:
+            fputs(usage, stderr);
+            return EXIT_USAGE;
+        }
+    }
+    if (optind < argc) {
+        fprintf(stderr, "holdfast-web: unknown argument %s\n%s", argv[optind], usage);
+        return EXIT_USAGE;
+    }
+    return start(path, only_check);
+}

@@ -1,0 +1,31 @@
+#include "web/routes.h"
+
+#include "base/error.h"
+#include "web/assets.h"
+#include "web/guard.h"
+
+/* The first route that fits counts. */
+static const struct route routes[] = {
+    {"/", ROLE_NONE, assets_handle},
+};
+
+static bool route_fits(const struct route *route, const char *path)
+{
+    size_t len = strlen(route->path);
+
+    return strncmp(path, route->path, len) == 0 && (route->path[len - 1] == '/' || !path[len]);
+}
+
+const struct route *routes_admit(struct exchange *x)
+{
+    if (!guard_admit(x))
+        return NULL;
+    login_identify(x);
+    if (x->status != 0)
+        return NULL;
+    for (size_t i = 0; i < sizeof routes / sizeof routes[0]; i++)
+        if (route_fits(&routes[i], x->path))
+            return login_require(x, routes[i].needed) ? &routes[i] : NULL;
+    http_problem(x, 400, ERROR_INVALID_PARAMETER, "the path must begin with a slash");
+    return NULL;
+}

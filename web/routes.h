@@ -1,0 +1,17 @@
+/* Finds the handler of a request. Any thread. */
+#ifndef HOLDFAST_WEB_ROUTES_H
+#define HOLDFAST_WEB_ROUTES_H
+
+#include "web/http.h"
+
+struct route {
+    const char *path; /* A path that ends with a slash stands for all that begin with it. */
+    enum role needed; /* The least role; a handler may ask for more with login_require(). */
+    void (*handle)(struct exchange *x);
+};
+
+/* Judge a request whose headers have come, before its body is read. Returns its route, or NULL if
+ * the request has been answered. */
+const struct route *routes_admit(struct exchange *x);
+
+#endif

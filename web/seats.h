@@ -1,0 +1,50 @@
+/* Bounds what connections may hold: threads, time and memory. Any thread.
+ *
+ * Each connection has a seat. When all seats are taken, a new connection gets the seat of one that
+ * waits for its caller, so callers who send or read slowly cannot lock others out. A connection is
+ * ended by shutdown(2), which its thread notices. */
+#ifndef HOLDFAST_WEB_SEATS_H
+#define HOLDFAST_WEB_SEATS_H
+
+#include <stdbool.h>
+#include <stddef.h>
+
+enum {
+    SEATS_MAX = 256,
+    WORKING_MAX = 64,
+    WORKING_PER_PEER_MAX = 48,
+    STREAMS_MAX = 128,
+    STREAMS_PER_PEER_MAX = 32,
+    READING_MS = 10000,
+    SENDING_MS = 30000,
+};
+
+enum seat_state {
+    SEAT_READING,   /* Waits for a request, or the rest of one; for READING_MS in all. */
+    SEAT_WORKING,   /* A handler runs. */
+    SEAT_SENDING,   /* Waits for the caller to take an answer; for SENDING_MS in all. */
+    SEAT_STREAMING, /* Sends events as they come. */
+};
+
+struct seats;
+struct seat;
+
+struct seats *seats_new(void);
+void seats_free(struct seats *s); /* No seat may be left. */
+/* End the connections whose time is over. Call this a few times a second. */
+void seats_sweep(struct seats *s);
+
+/* Seat the connection `fd` of the IP address `peer`, in SEAT_READING. Call seat_leave() before `fd`
+ * is closed. */
+struct seat *seat_take(struct seats *s, int fd, const char *peer);
+void seat_leave(struct seat *seat);
+const char *seat_peer(const struct seat *seat);
+/* Go on to `state`. Returns false, and changes nothing, if too many seats are in that state. */
+bool seat_enter(struct seat *seat, enum seat_state state);
+/* Note that the connection now holds `bytes` of a body or an answer. If all together hold too much,
+ * others that wait for their callers are ended. */
+void seat_hold(struct seat *seat, size_t bytes);
+/* True if the connection was ended here, or the caller has closed it. */
+bool seat_is_gone(const struct seat *seat);
+
+#endif
