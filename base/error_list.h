@@ -119,6 +119,8 @@ ERROR_ENTRY(1241, ERROR_INCORRECT_ADDRESS, "this machine does not have that addr
             "`ip address` shows which it has; correct the address in the configuration file")
 ERROR_ENTRY(1244, ERROR_NOT_AUTHENTICATED, "the user is not authenticated", "")
 ERROR_ENTRY(1247, ERROR_ALREADY_INITIALIZED, "it is initialized already", "")
+ERROR_ENTRY(1306, ERROR_REVISION_MISMATCH, "the settings have been changed meanwhile",
+            "read them again, and make the change anew")
 ERROR_ENTRY(1314, ERROR_PRIVILEGE_NOT_HELD, "the caller lacks a privilege", "")
 ERROR_ENTRY(1326, ERROR_LOGON_FAILURE, "the user name or the password is wrong", "")
 ERROR_ENTRY(1332, ERROR_NONE_MAPPED, "there is no such account", "")

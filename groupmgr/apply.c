@@ -1,6 +1,7 @@
 #include <string.h>
 
 #include "groupmgr/commands/access.h"
+#include "groupmgr/commands/condition.h"
 #include "groupmgr/commands/handlers.h"
 #include "groupmgr/rules/auto_start.h"
 #include "groupmgr/rules/clock.h"
@@ -181,6 +182,9 @@ static void dispatch(struct cluster *c, const struct command *cmd, struct reply 
 {
     c->command = cmd->kind;
     reply->code = author_check(c, cmd, reply);
+    if (reply->code != 0)
+        return;
+    reply->code = condition_check(c, cmd, reply);
     if (reply->code != 0)
         return;
     c->by = authorship_of(c, cmd);

@@ -126,6 +126,8 @@ enum { TYPES_LEVEL = 3 };          /* First level with NODE_TYPES, and with driv
 enum { CLUSTER_RENAME_LEVEL = 3 }; /* First level at which CLUSTER_INIT renames a cluster. */
 enum { EPOCH_TOKENS_LEVEL = 3 };   /* First level with the epoch in tokens: group_take_token(). */
 
+enum { CHANGED_LEVEL = 3 }; /* First level with `changed_index` and `expect`. */
+
 /* Lists of a command. */
 struct property_list {
     const struct property *items;
@@ -175,6 +177,8 @@ struct command {
     /* Last stamp at which a client's call may be applied. It is CALL_MS_MAX later than a stamp that
      * the cluster had reached before the call was sent. 0: no limit (before CALL_UNTIL_LEVEL). */
     uint64_t until_ms;
+    /* Refuse the command unless its object has this `changed_index`; 0: no such condition. */
+    uint64_t expect;
     struct author by; /* The call's author. Leave it zero below ACCESS_LEVEL: see level.h. */
     const char *name; /* Of the group, resource, node or device that a client names; of the
                        * cluster; NODE_UP, NODE_JOIN: of the node. */

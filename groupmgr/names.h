@@ -34,6 +34,14 @@ enum {
     CALL_MS_MAX = 30000, /* Time after which a copy of a client's call is no longer applied. */
 };
 
+/* Get a number for the command `index` that no command of another epoch has, and that is higher
+ * than those of earlier epochs. In the first epoch it is the index itself. */
+enum { TOKEN_INDEX_BITS = 40 };
+static inline uint64_t index_in_epoch(uint64_t index, uint32_t epoch)
+{
+    return (uint64_t)(epoch - 1) << TOKEN_INDEX_BITS | index;
+}
+
 #define PERIOD_ENDLESS UINT32_MAX /* RetryPeriodOnFailure: never retry. */
 
 /* ------------------------------------------------------------------ states

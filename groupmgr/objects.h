@@ -83,8 +83,11 @@ struct strings {
     size_t len; /* All bytes of `text` but the last NUL. */
 };
 
-/* Common properties of the cluster. */
+/* The settings of the cluster. */
 struct settings {
+    uint64_t changed_index; /* Last change of the settings: state/changed.h; 0 below level 3. */
+    uint64_t removed_index; /* Last deletion or renaming of a group. */
+    /* Common properties. */
     char *description;
     uint32_t enforced_anti_affinity; /* ClusterEnforcedAntiAffinity */
     uint32_t group_wait_delay_s;     /* ClusterGroupWaitDelay, after a cold start. */
@@ -190,6 +193,7 @@ struct node {
     const struct type_set *types; /* As the node last said; NULL: it has said nothing. */
     struct net_interface **interfaces; /* By id: networks.h. */
     unsigned interface_count;
+    uint64_t changed_index; /* As in struct settings. */
     /* Common properties. */
     char *description;
     char *site, *rack;         /* Fault domains; "": none. */
@@ -271,6 +275,8 @@ struct group {
      * that TerminateBudget. `ending_since_ms` is the stamp at which the owner was declared down. */
     uint32_t ending_ms;
     uint64_t ending_resource, ending_since_ms;
+    uint64_t changed_index; /* As in struct settings; its resources count, too. */
+    uint64_t wanted_index;  /* Last change of what is wanted online of it, except by a *_SET. */
     /* Common properties (docs/properties.md for each). */
     char *description;
     uint32_t failover_threshold; /* 0xFFFFFFFF: number of nodes - 1. */
@@ -330,6 +336,7 @@ struct resource {
      * An empty text: the property was not set. */
     struct property *in_force;
     unsigned in_force_count;
+    uint64_t changed_index; /* As in struct settings. */
     /* Common properties (docs/properties.md for each). Milliseconds. */
     char *description;
     uint32_t restart_action; /* 0 never, 1 restart, 2 restart then fail over. */

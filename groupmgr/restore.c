@@ -5,6 +5,7 @@
 #include "groupmgr/state/access_list.h"
 #include "groupmgr/state/authorship.h"
 #include "groupmgr/state/candidates.h"
+#include "groupmgr/state/changed.h"
 #include "groupmgr/state/common_property.h"
 #include "groupmgr/state/departed.h"
 #include "groupmgr/state/fields.h"
@@ -136,6 +137,8 @@ static bool cluster_read_all(struct cluster *c, const struct value *v)
     c->leased_ms = read_uint(&r, "leased_ms", c->now_ms);
     c->cold_start_index = read_uint(&r, "cold_start_index", c->index);
     c->epoch = read_number(&r, "epoch", 1);
+    c->settings.changed_index = changed_read(c, &r, "changed");
+    c->settings.removed_index = changed_read(c, &r, "removed");
     commons_read(OBJECT_CLUSTER, &c->settings, &r);
     c->events.total = read_uint(&r, "events_total", UINT64_MAX);
     c->node_id_max = read_u32(&r, "node_id_max");

@@ -8,7 +8,7 @@
 
 struct draft {
     enum command_kind kind;
-    uint64_t client, seq;
+    uint64_t client, seq, expect;
     const char *name;
     const char *other; /* A node, group, provider, new name or text. */
     const char *type, *expression;
@@ -261,6 +261,7 @@ static inline struct command draft_command(const struct draft *d)
     draft_take_node(d, &cmd);
     draft_take_cluster(d, &cmd);
     draft_take_access(d, &cmd);
+    cmd.expect = d->expect;
     cmd.by = d->author;
     return cmd;
 }

@@ -7,6 +7,7 @@
 #include "groupmgr/rules/failback.h"
 #include "groupmgr/rules/rescue.h"
 #include "groupmgr/state/access_list.h"
+#include "groupmgr/state/changed.h"
 #include "groupmgr/state/event.h"
 #include "groupmgr/state/property.h"
 #include "groupmgr/state/record.h"
@@ -25,6 +26,7 @@ static uint32_t cluster_rename(struct cluster *c, const char *name, struct reply
     snprintf(text, sizeof text, "its name was %s", c->name);
     event_name_free(&c->events, c->name);
     c->name = xstrdup(name);
+    changed_cluster(c);
     e.name = c->name;
     e.text = text;
     event_record(c, &e);
@@ -64,6 +66,7 @@ uint32_t apply_cluster_set(struct cluster *c, const struct command *cmd, struct 
     if (code != 0)
         return code;
     commons_set(c, OBJECT_CLUSTER, &c->settings, &cmd->settings.properties);
+    changed_cluster(c);
     if (c->settings.utc_offset_min != offset_min && c->level >= REPLAN_LEVEL)
         failbacks_replan(c);
     if (c->forming_until_ms == 0)

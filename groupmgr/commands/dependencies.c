@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "groupmgr/commands/handlers.h"
+#include "groupmgr/state/changed.h"
 #include "groupmgr/state/dependency.h"
 #include "groupmgr/state/expression.h"
 #include "groupmgr/state/predicates.h"
@@ -199,6 +200,7 @@ static void shape_set(struct cluster *c, struct resource_record *r, const struct
         res->expression_len = e->len;
     }
     assert(resource_expression_fault(r) == NULL);
+    changed_resource(c, r);
     resource_note(c, r, CAUSE_CONFIGURED);
     group_touch(c, group_record(res->group), CAUSE_CONFIGURED);
 }

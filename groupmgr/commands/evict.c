@@ -16,6 +16,7 @@
 #include "groupmgr/rules/rescue.h"
 #include "groupmgr/rules/transfer.h"
 #include "groupmgr/state/access_list.h"
+#include "groupmgr/state/changed.h"
 #include "groupmgr/state/decision.h"
 #include "groupmgr/state/departed.h"
 #include "groupmgr/state/digest.h"
@@ -173,8 +174,12 @@ static void operation_forget(struct cluster *c, struct group_record *g, uint32_t
 
 static void group_forget(struct cluster *c, struct group_record *g, uint32_t id)
 {
+    unsigned preferred_before = g->group.preferred_count;
+
     group_unindex(c, g);
     g->group.preferred_count = row_remove(g->group.preferred, g->group.preferred_count, id);
+    if (g->group.preferred_count != preferred_before)
+        changed_group(c, g);
     if (g->group.placement.from == id)
         g->group.placement.from = 0;
     if (g->group.default_owner == id)
@@ -189,6 +194,8 @@ static void group_forget(struct cluster *c, struct group_record *g, uint32_t id)
     for (unsigned i = 0; i < g->group.resource_count; i++) {
         struct resource *r = g->group.resources[i];
 
+        if (r->possible != NULL && resource_possible_on(r, id))
+            changed_resource(c, resource_record(r));
         r->possible_count = row_remove(r->possible, r->possible_count, id);
         digest_touch(c, &resource_record(r)->tracked);
     }

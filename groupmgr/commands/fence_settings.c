@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "groupmgr/commands/handlers.h"
+#include "groupmgr/state/changed.h"
 #include "groupmgr/state/event.h"
 #include "groupmgr/state/fence_device.h"
 #include "groupmgr/state/record.h"
@@ -17,6 +18,7 @@ static void config_note(struct cluster *c, const char *name)
 
     snprintf(text, sizeof text, "fence device %s", name);
     e.text = text;
+    changed_cluster(c);
     fence_devices_digest(c);
     event_record(c, &e);
 }
@@ -166,6 +168,7 @@ uint32_t apply_fence_level(struct cluster *c, const struct command *cmd, struct 
     text = fence_levels_with(&n->node, cmd->fence_level.level, devices, &len);
     fence_levels_store(&n->node.fence_levels, text, len);
     free(text);
+    changed_node(c, n);
     node_note(c, n, CAUSE_CONFIGURED, NULL);
     return 0;
 }

@@ -6,6 +6,7 @@
 #include "groupmgr/rules/failback.h"
 #include "groupmgr/rules/placement.h"
 #include "groupmgr/rules/transfer.h"
+#include "groupmgr/state/changed.h"
 #include "groupmgr/state/decision.h"
 #include "groupmgr/state/property.h"
 #include "groupmgr/state/record.h"
@@ -83,6 +84,7 @@ uint32_t apply_group_create(struct cluster *c, const struct command *cmd, struct
     g = group_create(c, cmd);
     if (g == NULL)
         return refuse(reply, ERROR_HOST_NODE_NOT_AVAILABLE, "no node is up");
+    changed_group(c, g);
     group_take_token(c, g);
     g->group.why = why_now(c, CAUSE_CREATED);
     g->group.since_ms = c->now_ms;
@@ -105,6 +107,7 @@ uint32_t apply_group_delete(struct cluster *c, const struct command *cmd, struct
         return refuse(reply, ERROR_DIR_NOT_EMPTY, "%s has %u resource%s", g->group.name,
                       g->group.resource_count, refusal_plural_s(c, g->group.resource_count));
     operation_drop(c, g, CAUSE_DELETED, ERROR_OPERATION_ABORTED);
+    changed_group_names(c);
     group_note(c, g, CAUSE_DELETED, NULL);
     group_remove(c, g);
     return 0;
@@ -141,6 +144,7 @@ uint32_t apply_group_set(struct cluster *c, const struct command *cmd, struct re
     persistent_set_group(c, g, cmd);
     if (!persistent_is_all(cmd))
         group_configure(c, g, cmd);
+    changed_group(c, g);
     group_note(c, g, CAUSE_CONFIGURED, settings_text(c, cmd, &(struct phrase){0}));
     return 0;
 }

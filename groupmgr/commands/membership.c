@@ -9,6 +9,7 @@
 #include "groupmgr/commands/handlers.h"
 #include "groupmgr/commands/invitation.h"
 #include "groupmgr/commands/replace.h"
+#include "groupmgr/state/changed.h"
 #include "groupmgr/state/departed.h"
 #include "groupmgr/state/level.h"
 #include "groupmgr/state/predicates.h"
@@ -89,7 +90,9 @@ static uint32_t join_check(const struct cluster *c, const struct command *cmd, s
 static struct node_record *member_new(struct cluster *c, uint32_t id, const char *name)
 {
     node_id_note(c, id);
-    return node_insert(c, id, name);
+    struct node_record *n = node_insert(c, id, name);
+    changed_node(c, n);
+    return n;
 }
 
 /* Add the new node as down until it says that it is up. Its incarnation is the index of this

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "groupmgr/commands/handlers.h"
+#include "groupmgr/state/changed.h"
 #include "groupmgr/state/common_property.h"
 #include "groupmgr/state/event.h"
 #include "groupmgr/state/network.h"
@@ -52,6 +53,7 @@ uint32_t apply_network_set(struct cluster *c, const struct command *cmd, struct 
     if (code != 0)
         return code;
     commons_set(c, OBJECT_NETWORK, n, &cmd->settings.properties);
+    changed_cluster(c);
     network_note(c, n, CAUSE_CONFIGURED, settings_text(c, cmd, &(struct phrase){0}));
     return 0;
 }
@@ -77,6 +79,7 @@ uint32_t apply_network_rename(struct cluster *c, const struct command *cmd, stru
     snprintf(was, sizeof was, "name was %s", n->name);
     event_name_free(&c->events, n->name);
     n->name = xstrdup(name);
+    changed_cluster(c);
     network_note(c, n, CAUSE_RENAMED, was);
     return 0;
 }

@@ -14,6 +14,7 @@
 #include "groupmgr/rules/rescue.h"
 #include "groupmgr/rules/terminate_budget.h"
 #include "groupmgr/state/access_list.h"
+#include "groupmgr/state/changed.h"
 #include "groupmgr/state/departed.h"
 #include "groupmgr/state/level.h"
 #include "groupmgr/state/predicates.h"
@@ -79,6 +80,8 @@ static uint32_t node_up_check(const struct cluster *c, const struct command *cmd
 static void node_begin(struct cluster *c, struct node_record *n, const struct command *cmd)
 {
     assert(!node_is_up(n));
+    if (n->node.changed_index == 0 || strcmp(n->node.name, cmd->name) != 0)
+        changed_node(c, n);
     node_rename(c, n, cmd->name);
     free(n->node.address);
     n->node.address = xstrdup(text_or_empty(cmd->node_up.address));

@@ -2,6 +2,7 @@
 #include "groupmgr/commands/handlers.h"
 #include "groupmgr/rules/drain.h"
 #include "groupmgr/rules/rescue.h"
+#include "groupmgr/state/changed.h"
 #include "groupmgr/state/property.h"
 #include "groupmgr/state/refuse.h"
 #include "groupmgr/state/settings_text.h"
@@ -21,6 +22,7 @@ uint32_t apply_node_set(struct cluster *c, const struct command *cmd, struct rep
     if (code != 0)
         return code;
     commons_set(c, OBJECT_NODE, &n->node, &cmd->settings.properties);
+    changed_node(c, n);
     node_configured(c, n);
     node_note(c, n, CAUSE_CONFIGURED, settings_text(c, cmd, &(struct phrase){0}));
     if (c->forming_until_ms == 0 || c->level < WAIT_GOES_ON_LEVEL)

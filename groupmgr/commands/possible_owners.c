@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "groupmgr/commands/handlers.h"
+#include "groupmgr/state/changed.h"
 #include "groupmgr/state/predicates.h"
 #include "groupmgr/state/refuse.h"
 #include "groupmgr/state/transition.h"
@@ -28,6 +29,7 @@ static void owners_take(struct resource *r, uint32_t *ids, unsigned count)
 
 static void owners_changed(struct cluster *c, struct resource_record *r)
 {
+    changed_resource(c, r);
     resource_note(c, r, CAUSE_CONFIGURED);
     group_touch(c, group_record(r->resource.group), CAUSE_CONFIGURED);
     room_need_less(c, group_record(r->resource.group));

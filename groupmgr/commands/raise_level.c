@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "groupmgr/commands/handlers.h"
+#include "groupmgr/state/changed.h"
 #include "groupmgr/state/digest.h"
 #include "groupmgr/state/event.h"
 #include "groupmgr/state/level.h"
@@ -49,6 +50,7 @@ void level_enter(struct cluster *c, uint32_t level)
     if (c->level < CALL_UNTIL_LEVEL && level >= CALL_UNTIL_LEVEL)
         sessions_refresh(c);
     c->level = level;
+    changed_all(c);
     DL_FOREACH(c->groups, g)
     {
         if (level >= HELD_MOVE_LEVEL && group_runs(g))

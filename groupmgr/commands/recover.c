@@ -34,6 +34,7 @@
 #include "groupmgr/rules/terminate_budget.h"
 #include "groupmgr/rules/transfer.h"
 #include "groupmgr/state/access_list.h"
+#include "groupmgr/state/changed.h"
 #include "groupmgr/state/digest.h"
 #include "groupmgr/state/event.h"
 #include "groupmgr/state/predicates.h"
@@ -164,6 +165,7 @@ uint32_t apply_cluster_recover(struct cluster *c, const struct command *cmd, str
         c->departed[i].removed = true; /* The raft configuration has no other node. */
     for (unsigned i = 0; c->level >= EPOCH_TOKENS_LEVEL && i < self->group_count; i++)
         group_take_token(c, self->groups[i]); /* The lost nodes may have used later tokens. */
+    changed_all(c);
     members_review(c);
     queue_wake(c);
     return 0;

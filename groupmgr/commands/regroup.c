@@ -6,6 +6,7 @@
 #include "groupmgr/commands/handlers.h"
 #include "groupmgr/rules/target.h"
 #include "groupmgr/rules/terminate_budget.h"
+#include "groupmgr/state/changed.h"
 #include "groupmgr/state/level.h"
 #include "groupmgr/state/predicates.h"
 #include "groupmgr/state/record.h"
@@ -141,6 +142,7 @@ static void member_move(struct cluster *c, struct resource_record *r, struct gro
     bool wanted = resource_is_wanted(r);
     bool lands = r->resource.group->owner != to->group.owner;
 
+    changed_group(c, group_record(r->resource.group));
     list_leave(r->resource.group, &r->resource);
     r->resource.group = &to->group;
     list_enter(&to->group, &r->resource);
@@ -152,6 +154,7 @@ static void member_move(struct cluster *c, struct resource_record *r, struct gro
     r->resource.was_persistent = 0;
     if (lands)
         member_land(c, r);
+    changed_resource(c, r);
     resource_note(c, r, CAUSE_CONFIGURED);
 }
 

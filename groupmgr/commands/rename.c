@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "groupmgr/commands/handlers.h"
+#include "groupmgr/state/changed.h"
 #include "groupmgr/state/predicates.h"
 #include "groupmgr/state/record.h"
 #include "groupmgr/state/refuse.h"
@@ -37,6 +38,8 @@ uint32_t apply_group_rename(struct cluster *c, const struct command *cmd, struct
         return code;
     snprintf(was, sizeof was, "name was %s", g->group.name);
     group_rename(c, g, cmd->rename.new_name);
+    changed_group(c, g);
+    changed_group_names(c);
     group_note(c, g, CAUSE_RENAMED, was);
     return 0;
 }
@@ -55,6 +58,9 @@ uint32_t apply_resource_rename(struct cluster *c, const struct command *cmd, str
     if (resource_runs(r))
         return refuse(reply, ERROR_RESOURCE_ONLINE, "%s: take it offline first", r->resource.name);
     resource_rename(c, r, cmd->rename.new_name);
+    changed_resource(c, r);
+    for (unsigned i = 0; i < r->dependent_count; i++)
+        changed_resource(c, r->dependents[i]); /* Their expressions have the name. */
     resource_note(c, r, CAUSE_RENAMED);
     return 0;
 }

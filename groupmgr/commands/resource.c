@@ -4,6 +4,7 @@
 #include "groupmgr/commands/handlers.h"
 #include "groupmgr/commands/persistent.h"
 #include "groupmgr/commands/possible_owners.h"
+#include "groupmgr/state/changed.h"
 #include "groupmgr/state/in_force.h"
 #include "groupmgr/state/predicates.h"
 #include "groupmgr/state/property.h"
@@ -48,6 +49,7 @@ uint32_t apply_resource_create(struct cluster *c, const struct command *cmd, str
     r->resource.since_ms = c->now_ms;
     r->resource.why = why_now(c, CAUSE_CREATED);
     resource_properties_set(c, r, &cmd->settings.properties);
+    changed_resource(c, r);
     resource_note(c, r, CAUSE_CREATED);
     group_touch(c, group_record(r->resource.group), CAUSE_CREATED);
     return 0;
@@ -102,6 +104,7 @@ uint32_t apply_resource_delete(struct cluster *c, const struct command *cmd, str
     if (code != 0)
         return code;
     g = group_record(r->resource.group);
+    changed_group(c, g);
     resource_note(c, r, CAUSE_DELETED);
     group_touch(c, g, CAUSE_DELETED);
     description_unuse(c, r->resource.type);
@@ -136,6 +139,7 @@ uint32_t apply_resource_set(struct cluster *c, const struct command *cmd, struct
         refusals_clear(c, r); /* With new settings, the handler may accept nodes that it refused. */
         room_need_less(c, group_record(r->resource.group));
     }
+    changed_resource(c, r);
     resource_note_settings(c, r, settings_text(c, cmd, &(struct phrase){0}));
     /* A running handler keeps the settings that it was started with. */
     return for_handler && resource_runs(r) ? ERROR_RESOURCE_PROPERTIES_STORED : 0;

@@ -1,5 +1,6 @@
 #include "groupmgr/rules/wanted_state.h"
 
+#include "groupmgr/state/changed.h"
 #include "groupmgr/state/digest.h"
 #include "groupmgr/state/transition.h"
 
@@ -14,12 +15,15 @@ void wanted_set(struct cluster *c, struct resource_record *r, int persistent)
     if (r->resource.was_persistent == 0)
         r->resource.was_persistent = (unsigned)(r->resource.persistent + WAS_OFFSET);
     r->resource.persistent = persistent;
+    changed_wanted(c, group_record(r->resource.group));
     room_need_less(c, group_record(r->resource.group));
     digest_touch(c, &r->tracked);
 }
 
 void wanted_set_all(struct cluster *c, struct group_record *g, bool online)
 {
+    if (g->group.persistent_online != online)
+        changed_wanted(c, g);
     g->group.persistent_online = online;
     group_release_hold(c, g);
     room_need_less(c, g); /* Resources that are not wanted need no room. */
@@ -34,6 +38,7 @@ void wanted_restore(struct cluster *c, struct group_record *g, const struct oper
      * never do. */
     if (op->cause != CAUSE_REQUESTED_ONLINE && op->cause != CAUSE_REQUESTED_OFFLINE)
         return;
+    changed_wanted(c, g);
     if (op->resource == 0)
         g->group.persistent_online = op->was_persistent_online;
     room_need_less(c, g);

@@ -278,7 +278,7 @@ void invitations_review(struct cluster *c)
 
 uint64_t access_index_now(const struct cluster *c)
 {
-    return (uint64_t)(c->epoch - 1) << TOKEN_INDEX_BITS | c->index;
+    return index_in_epoch(c->index, c->epoch);
 }
 
 void access_changed(struct cluster *c)

@@ -294,6 +294,7 @@ static void command_fields(const void *object, struct field_writer *w)
     field_uint(w, "seq", cmd->seq);
     field_uint(w, "until_ms", cmd->until_ms);
     field_bool(w, "again", cmd->again);
+    field_uint(w, "expect", cmd->expect);
     author_write(w, &cmd->by);
     field_str(w, "name", cmd->name);
     for (const struct field *f = fields_first(cmd->kind); f->key != NULL; f++)
@@ -483,6 +484,7 @@ uint32_t command_read(const struct value *v, struct arena *a, struct command *re
     cmd.seq = read_uint(&r, "seq", UINT64_MAX);
     cmd.until_ms = read_uint(&r, "until_ms", UINT64_MAX);
     cmd.again = read_bool(&r, "again");
+    cmd.expect = read_uint(&r, "expect", UINT64_MAX);
     author_read(&r, a, &cmd.by);
     cmd.name = read_str(&r, "name");
     for (const struct field *f = fields_first(cmd.kind); f->key != NULL; f++)

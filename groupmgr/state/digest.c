@@ -4,7 +4,6 @@
 
 #include "base/digest.h"
 #include "groupmgr/state/access_list.h"
-#include "groupmgr/state/common_property.h"
 #include "groupmgr/state/event.h"
 #include "groupmgr/state/fields.h"
 #include "groupmgr/state/network.h"
@@ -231,11 +230,6 @@ static void event_digests_renew(struct event_log *log, unsigned kept)
         *slot = mix(digest_sink_end(&d) + log->digested);
         log->sum += *slot;
     }
-}
-
-static void settings_fields(const void *object, struct field_writer *w)
-{
-    commons_write(OBJECT_CLUSTER, object, w);
 }
 
 uint64_t cluster_objects_digest(struct cluster *c)

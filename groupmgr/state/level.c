@@ -63,6 +63,8 @@ uint32_t cluster_level_check(const struct cluster *c, const struct command *cmd,
 {
     enum object_kind object;
 
+    if (cmd->expect != 0 && c->level < CHANGED_LEVEL)
+        return level_need(c, CHANGED_LEVEL, "`expect` needs", reply);
     if (cmd->kind == COMMAND_GROUP_RENAME || cmd->kind == COMMAND_RESOURCE_RENAME)
         return level_need(c, RENAME_LEVEL, "another name needs", reply);
     if (command_is_of_access(cmd->kind))

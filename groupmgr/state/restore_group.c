@@ -4,6 +4,7 @@
 
 #include "groupmgr/state/authorship.h"
 #include "groupmgr/state/candidates.h"
+#include "groupmgr/state/changed.h"
 #include "groupmgr/state/common_property.h"
 #include "groupmgr/state/fields.h"
 #include "groupmgr/state/in_force.h"
@@ -114,6 +115,8 @@ bool group_read(struct cluster *c, const struct value *v)
     group->state = (enum group_state)read_uint(&r, "state", GROUP_PENDING);
     group->since_ms = read_uint(&r, "since_ms", UINT64_MAX);
     why_read(&r, "why", &group->why);
+    group->changed_index = changed_read(c, &r, "changed");
+    group->wanted_index = changed_read(c, &r, "wanted");
     group->asked = authorship_read(c, &r, "asked");
     placement_read(&r, "placement", true, &group->placement);
     placement_read(&r, "nowhere", false, &group->nowhere);
@@ -224,6 +227,7 @@ static bool resource_read_life(struct field_reader *r, struct resource_record *r
     res->since_ms = read_uint(r, "since_ms", UINT64_MAX);
     why_read(r, "why", &res->why);
     why_read(r, "verdict", &res->verdict);
+    res->changed_index = changed_read(group_record(res->group)->cluster, r, "changed");
     res->persistent = (int)read_uint(r, "persistent", 2) - 1;
     res->was_persistent = (unsigned)read_uint(r, "was_persistent", 3);
     res->locked = read_bool(r, "locked");

@@ -4,6 +4,7 @@
 #include "groupmgr/state/authorship.h"
 #include "groupmgr/state/candidates.h"
 #include "groupmgr/state/capacity.h"
+#include "groupmgr/state/changed.h"
 #include "groupmgr/state/common_property.h"
 #include "groupmgr/state/fence_device.h"
 #include "groupmgr/state/fields.h"
@@ -125,6 +126,7 @@ bool node_read(struct cluster *c, const struct value *v)
     whole &= fencing_read(&r, &n->node.fencing);
     whole &= fence_levels_read(&r, &n->node.fence_levels);
     (void)read_uint(&r, "types", UINT64_MAX); /* type_sets_read() takes it. */
+    n->node.changed_index = changed_read(c, &r, "changed");
     commons_read(OBJECT_NODE, &n->node, &r);
     whole &= lapse_read(&r, &n->node.lapse);
     if (!fields_end(&r) || !whole)

@@ -100,6 +100,7 @@ static void node_fields(const void *object, struct field_writer *w)
     if (field_object(w, "lapse", n->lapse.down_index != 0 || n->lapse.why.index != 0))
         fields_write(&n->lapse, lapse_fields, w->s);
     field_uint(w, "types", n->types != NULL ? n->types->digest : 0);
+    field_uint(w, "changed", n->changed_index);
     commons_write(OBJECT_NODE, n, w);
 }
 
@@ -204,6 +205,8 @@ static void group_fields(const void *object, struct field_writer *w)
     field_uint(w, "ending_ms", g->ending_ms);
     field_uint(w, "ending_resource", g->ending_resource);
     field_uint(w, "ending_since_ms", g->ending_since_ms);
+    field_uint(w, "changed", g->changed_index);
+    field_uint(w, "wanted", g->wanted_index);
     commons_write(OBJECT_GROUP, g, w);
 }
 
@@ -251,6 +254,7 @@ static void resource_fields(const void *object, struct field_writer *w)
     field_uint(w, "plan", (uint64_t)record->plan);
     field_uint(w, "plan_cause", (uint64_t)record->plan_cause);
     field_bool(w, "waits", record->waits);
+    field_uint(w, "changed", r->changed_index);
     policy_fields(r, w);
     if (field_array(w, "providers", r->provider_count))
         for (unsigned i = 0; i < r->provider_count; i++)
@@ -325,6 +329,15 @@ static void departed_fields(const void *object, struct field_writer *w)
     field_bool(w, "removed", d->removed);
 }
 
+void settings_fields(const void *object, struct field_writer *w)
+{
+    const struct settings *settings = object;
+
+    field_uint(w, "changed", settings->changed_index);
+    field_uint(w, "removed", settings->removed_index);
+    commons_write(OBJECT_CLUSTER, settings, w);
+}
+
 static void cluster_fields(const void *object, struct field_writer *w)
 {
     const struct cluster *c = object;
@@ -342,7 +355,7 @@ static void cluster_fields(const void *object, struct field_writer *w)
     field_uint(w, "leased_ms", c->leased_ms);
     field_uint(w, "cold_start_index", c->cold_start_index);
     field_number(w, "epoch", c->epoch, 1); /* Epoch 1 is left out: older builds know none. */
-    commons_write(OBJECT_CLUSTER, &c->settings, w);
+    settings_fields(&c->settings, w);
     if (field_array(w, "fence_devices", c->fence_device_count))
         for (unsigned i = 0; i < c->fence_device_count; i++)
             fence_device_write(c->fence_devices[i], w->s);

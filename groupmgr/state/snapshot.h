@@ -2,6 +2,7 @@
 #ifndef HOLDFAST_GROUPMGR_SNAPSHOT_H
 #define HOLDFAST_GROUPMGR_SNAPSHOT_H
 
+#include "groupmgr/state/fields.h"
 #include "groupmgr/state/record.h"
 
 enum { SNAPSHOT_VERSION = 2 };
@@ -12,5 +13,7 @@ void resource_write(const struct resource_record *r, struct sink *s);
 void session_write(const struct session *session, struct sink *s);
 void event_write(const struct event *e, struct sink *s);
 void fence_device_write(const struct fence_device *d, struct sink *s);
+/* Write the fields of a struct settings. */
+void settings_fields(const void *object, struct field_writer *w);
 
 #endif

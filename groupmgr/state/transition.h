@@ -56,7 +56,6 @@ void log_lag_forget(struct node_record *n);
  * the number of recoveries in the bits above. Invariant: the token is higher than all earlier
  * tokens, even those that are not in this log. Such tokens can exist: a recovered cluster continues
  * from the end of one node's log, and the other nodes may already have used later indices. */
-enum { TOKEN_INDEX_BITS = 40 };
 void group_take_token(struct cluster *c, struct group_record *g);
 
 #endif

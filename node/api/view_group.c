@@ -88,7 +88,7 @@ void view_operations(const struct view *v, struct sink *s)
 
 /* Number of extra pairs in the view of a single group. Lists leave them out, so that a list of
  * thousands of groups stays cheap. */
-enum { WHOLE_PAIRS = 19 };
+enum { WHOLE_PAIRS = 21 };
 
 static void view_placement(const struct view *v, const struct group *g, const char *key,
                            const struct placement *p, struct sink *s)
@@ -185,6 +185,8 @@ static void view_whole(const struct view *v, const struct group *g, struct sink 
     sink_kv_uint(s, "cold_start_at_ms", view_cold_start_at_ms(v, g));
     sink_kv_str(s, "ending_resource", ending != NULL ? ending->name : NULL);
     sink_kv_bool(s, "recovers", view_group_recovers(v, g));
+    view_index("changed_index", g->changed_index, s);
+    view_index("wanted_index", g->wanted_index, s);
     sink_kv_map(s, "properties", view_common_count(OBJECT_GROUP));
     view_commons(OBJECT_GROUP, g, s);
     sink_str(s, "resources");

@@ -317,3 +317,12 @@ void view_bits(const char *key, uint32_t bits, const struct bit_name *names, uns
         if ((bits & names[i].bit) != 0)
             sink_str(s, names[i].name);
 }
+
+void view_index(const char *key, uint64_t index, struct sink *s)
+{
+    sink_str(s, key);
+    if (index != 0)
+        sink_uint(s, index);
+    else
+        sink_nil(s);
+}

@@ -220,7 +220,7 @@ void view_resource_brief(const struct view *v, const struct resource *r, enum vi
         view_resource_name(r, s);
         return;
     }
-    sink_map(s, 20 + POLICY_PAIRS + 3 * (detail == VIEW_ALL));
+    sink_map(s, 20 + POLICY_PAIRS + 4 * (detail == VIEW_ALL));
     sink_kv_uint(s, "id", r->id);
     sink_kv_str(s, "name", r->name);
     sink_kv_str(s, "group", r->group->name);
@@ -253,6 +253,7 @@ void view_resource_brief(const struct view *v, const struct resource *r, enum vi
         struct arena a = {0};
         const struct type *t = secrets_type_of(v->cluster, r, &a);
 
+        view_index("changed_index", r->changed_index, s);
         view_properties(t, r, s);
         view_pending(t, r, s);
         arena_release(&a);

@@ -85,10 +85,11 @@ static void view_node_policy(const struct view *v, const struct node *n, struct 
     sink_kv_str(s, "rack", n->rack);
     view_property(&capacities, false, s);
     view_node_fencing(v, n, s);
+    view_index("changed_index", n->changed_index, s);
     sink_kv_map(s, "properties", view_common_count(OBJECT_NODE));
     view_commons(OBJECT_NODE, n, s);
 }
-enum { POLICY_PAIRS = 15 + 7 };
+enum { POLICY_PAIRS = 16 + 7 };
 
 /* Show how long the node's leases last: now, and after its next start. The second value is in the
  * node's configuration file, which only the node itself has read. nil: not known. */
@@ -360,12 +361,14 @@ static void view_timing(const struct config *c, struct sink *s)
 
 void view_settings(const struct view *v, struct sink *s)
 {
-    sink_map(s, v->config != NULL ? 9 : 7);
+    sink_map(s, v->config != NULL ? 11 : 9);
     view_copy(v, s);
     sink_kv_str(s, "name", cluster_name(v->cluster));
     sink_kv_uint(s, "epoch", cluster_epoch(v->cluster));
     sink_kv_uint(s, "index", cluster_index(v->cluster));
     view_level(v, s);
+    view_index("changed_index", cluster_settings(v->cluster)->changed_index, s);
+    view_index("removed_index", cluster_settings(v->cluster)->removed_index, s);
     sink_kv_map(s, "properties", view_common_count(OBJECT_CLUSTER));
     view_commons(OBJECT_CLUSTER, cluster_settings(v->cluster), s);
     if (v->config != NULL)

@@ -110,4 +110,7 @@ const char *view_event_cause(const struct view *v, const struct event *e, struct
 void view_authorship(const struct view *v, const char *key, const struct authorship *by,
                      struct sink *s);
 
+/* Write an index of a change, or nil for 0. */
+void view_index(const char *key, uint64_t index, struct sink *s);
+
 #endif

@@ -162,8 +162,14 @@ class NodeCalls(Family[Read, Changed]):
     def rekey(self, name: str, *, replaces: str | None = None) -> Changed:
         return self._change("node.rekey", {"name": name, "replaces": replaces})
 
-    def set(self, name: str, *, properties: Mapping[str, Any] | None = None) -> Changed:
-        return self._change("node.set", {"name": name, "properties": properties})
+    def set(
+        self,
+        name: str,
+        *,
+        properties: Mapping[str, Any] | None = None,
+        expect: int | None = None,
+    ) -> Changed:
+        return self._change("node.set", {"name": name, "properties": properties, "expect": expect})
 
 
 class FenceCalls(Family[Read, Changed]):
@@ -173,21 +179,28 @@ class FenceCalls(Family[Read, Changed]):
         *,
         properties: Mapping[str, Any] | None = None,
         force: bool | None = None,
+        expect: int | None = None,
     ) -> Changed:
         return self._change("fence.create", {
             "name": name,
             "properties": properties,
             "force": force,
+            "expect": expect,
         })
 
-    def delete(self, name: str) -> Changed:
-        return self._change("fence.delete", {"name": name})
+    def delete(self, name: str, *, expect: int | None = None) -> Changed:
+        return self._change("fence.delete", {"name": name, "expect": expect})
 
     def agents(self, *, stale: bool | None = None) -> Read:
         return self._read("fence.agents", {"stale": stale})
 
-    def level(self, name: str, level: int, devices: Texts) -> Changed:
-        return self._change("fence.level", {"name": name, "level": level, "devices": devices})
+    def level(self, name: str, level: int, devices: Texts, *, expect: int | None = None) -> Changed:
+        return self._change("fence.level", {
+            "name": name,
+            "level": level,
+            "devices": devices,
+            "expect": expect,
+        })
 
     def node(self, name: str, *, flags: int | None = None) -> Changed:
         return self._change("fence.node", {"name": name, "flags": flags})
@@ -245,8 +258,8 @@ class GroupCalls(Family[Read, Changed]):
             "properties": properties,
         })
 
-    def delete(self, name: str) -> Changed:
-        return self._change("group.delete", {"name": name})
+    def delete(self, name: str, *, expect: int | None = None) -> Changed:
+        return self._change("group.delete", {"name": name, "expect": expect})
 
     def online(
         self,
@@ -298,19 +311,21 @@ class GroupCalls(Family[Read, Changed]):
         properties: Mapping[str, Any] | None = None,
         preferred: Texts | None = None,
         persistent: bool | None = None,
+        expect: int | None = None,
     ) -> Changed:
         return self._change("group.set", {
             "name": name,
             "properties": properties,
             "preferred": preferred,
             "persistent": persistent,
+            "expect": expect,
         })
 
     def cancel(self, name: str) -> Changed:
         return self._change("group.cancel", {"name": name})
 
-    def rename(self, name: str, new_name: str) -> Changed:
-        return self._change("group.rename", {"name": name, "new_name": new_name})
+    def rename(self, name: str, new_name: str, *, expect: int | None = None) -> Changed:
+        return self._change("group.rename", {"name": name, "new_name": new_name, "expect": expect})
 
 
 class ResourceCalls(Family[Read, Changed]):
@@ -365,16 +380,18 @@ class ResourceCalls(Family[Read, Changed]):
         type: str,
         *,
         properties: Mapping[str, Any] | None = None,
+        expect: int | None = None,
     ) -> Changed:
         return self._change("resource.create", {
             "name": name,
             "group": group,
             "type": type,
             "properties": properties,
+            "expect": expect,
         })
 
-    def delete(self, name: str) -> Changed:
-        return self._change("resource.delete", {"name": name})
+    def delete(self, name: str, *, expect: int | None = None) -> Changed:
+        return self._change("resource.delete", {"name": name, "expect": expect})
 
     def online(
         self,
@@ -418,17 +435,27 @@ class ResourceCalls(Family[Read, Changed]):
     def fail(self, name: str) -> Changed:
         return self._change("resource.fail", {"name": name})
 
-    def depend(self, name: str, on: str) -> Changed:
-        return self._change("resource.depend", {"name": name, "on": on})
+    def depend(self, name: str, on: str, *, expect: int | None = None) -> Changed:
+        return self._change("resource.depend", {"name": name, "on": on, "expect": expect})
 
-    def undepend(self, name: str, on: str) -> Changed:
-        return self._change("resource.undepend", {"name": name, "on": on})
+    def undepend(self, name: str, on: str, *, expect: int | None = None) -> Changed:
+        return self._change("resource.undepend", {"name": name, "on": on, "expect": expect})
 
-    def dependencies(self, name: str, *, expression: str | None = None) -> Changed:
-        return self._change("resource.dependencies", {"name": name, "expression": expression})
+    def dependencies(
+        self,
+        name: str,
+        *,
+        expression: str | None = None,
+        expect: int | None = None,
+    ) -> Changed:
+        return self._change("resource.dependencies", {
+            "name": name,
+            "expression": expression,
+            "expect": expect,
+        })
 
-    def move(self, name: str, group: str) -> Changed:
-        return self._change("resource.move", {"name": name, "group": group})
+    def move(self, name: str, group: str, *, expect: int | None = None) -> Changed:
+        return self._change("resource.move", {"name": name, "group": group, "expect": expect})
 
     def maintenance(self, name: str, on: bool) -> Changed:
         return self._change("resource.maintenance", {"name": name, "on": on})
@@ -440,22 +467,28 @@ class ResourceCalls(Family[Read, Changed]):
         properties: Mapping[str, Any] | None = None,
         possible: Texts | None = None,
         persistent: bool | None = None,
+        expect: int | None = None,
     ) -> Changed:
         return self._change("resource.set", {
             "name": name,
             "properties": properties,
             "possible": possible,
             "persistent": persistent,
+            "expect": expect,
         })
 
-    def add_owner(self, name: str, node: str) -> Changed:
-        return self._change("resource.add_owner", {"name": name, "node": node})
+    def add_owner(self, name: str, node: str, *, expect: int | None = None) -> Changed:
+        return self._change("resource.add_owner", {"name": name, "node": node, "expect": expect})
 
-    def remove_owner(self, name: str, node: str) -> Changed:
-        return self._change("resource.remove_owner", {"name": name, "node": node})
+    def remove_owner(self, name: str, node: str, *, expect: int | None = None) -> Changed:
+        return self._change("resource.remove_owner", {"name": name, "node": node, "expect": expect})
 
-    def rename(self, name: str, new_name: str) -> Changed:
-        return self._change("resource.rename", {"name": name, "new_name": new_name})
+    def rename(self, name: str, new_name: str, *, expect: int | None = None) -> Changed:
+        return self._change("resource.rename", {
+            "name": name,
+            "new_name": new_name,
+            "expect": expect,
+        })
 
 
 class OperationCalls(Family[Read, Changed]):
@@ -481,11 +514,25 @@ class NetworkCalls(Family[Read, Changed]):
     def get(self, name: str, *, stale: bool | None = None) -> Read:
         return self._read("network.get", {"name": name, "stale": stale})
 
-    def set(self, name: str, *, properties: Mapping[str, Any] | None = None) -> Changed:
-        return self._change("network.set", {"name": name, "properties": properties})
+    def set(
+        self,
+        name: str,
+        *,
+        properties: Mapping[str, Any] | None = None,
+        expect: int | None = None,
+    ) -> Changed:
+        return self._change("network.set", {
+            "name": name,
+            "properties": properties,
+            "expect": expect,
+        })
 
-    def rename(self, name: str, new_name: str) -> Changed:
-        return self._change("network.rename", {"name": name, "new_name": new_name})
+    def rename(self, name: str, new_name: str, *, expect: int | None = None) -> Changed:
+        return self._change("network.rename", {
+            "name": name,
+            "new_name": new_name,
+            "expect": expect,
+        })
 
 
 class InterfaceCalls(Family[Read, Changed]):
@@ -605,8 +652,13 @@ class ClusterCalls(Family[Read, Changed]):
     def get(self, *, stale: bool | None = None) -> Read:
         return self._read("cluster.get", {"stale": stale})
 
-    def set(self, *, properties: Mapping[str, Any] | None = None) -> Changed:
-        return self._change("cluster.set", {"properties": properties})
+    def set(
+        self,
+        *,
+        properties: Mapping[str, Any] | None = None,
+        expect: int | None = None,
+    ) -> Changed:
+        return self._change("cluster.set", {"properties": properties, "expect": expect})
 
     def update_level(self, *, level: int | None = None) -> Changed:
         return self._change("cluster.update_level", {"level": level})

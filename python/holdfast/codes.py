@@ -100,6 +100,7 @@ class Code(enum.IntEnum):
     ERROR_INCORRECT_ADDRESS = 1241
     ERROR_NOT_AUTHENTICATED = 1244
     ERROR_ALREADY_INITIALIZED = 1247
+    ERROR_REVISION_MISMATCH = 1306
     ERROR_PRIVILEGE_NOT_HELD = 1314
     ERROR_LOGON_FAILURE = 1326
     ERROR_NONE_MAPPED = 1332
@@ -427,6 +428,7 @@ TEXTS = {
     1241: "this machine does not have that address",
     1244: "the user is not authenticated",
     1247: "it is initialized already",
+    1306: "the settings have been changed meanwhile",
     1314: "the caller lacks a privilege",
     1326: "the user name or the password is wrong",
     1332: "there is no such account",

@@ -180,6 +180,28 @@ static void take_number(struct stage *s, struct words *w, uint32_t *ret)
         stage_alarm(s, "not a number");
 }
 
+/* Get the changed_index that the object of `d` had at the mark that comes next. */
+static uint64_t take_read(struct stage *s, struct words *w, const struct draft *d)
+{
+    const struct mark *m = stage_find_mark(s, needed(s, w, "a mark"));
+
+    if (m == NULL)
+        stage_alarm(s, "no such mark");
+    if (d->kind == COMMAND_CLUSTER_SET)
+        return cluster_settings(m->as)->changed_index;
+    const char *name = d->kind == COMMAND_RESOURCE_CREATE ? d->other : d->name;
+    const struct group *g = cluster_group_by_name(m->as, name);
+    const struct resource *r = cluster_resource_by_name(m->as, name);
+    const struct node *n = cluster_node_by_name(m->as, name);
+    uint64_t index = g != NULL   ? g->changed_index
+                     : r != NULL ? r->changed_index
+                     : n != NULL ? n->changed_index
+                                 : 0;
+    if (index == 0)
+        stage_alarm(s, "%s had no changed_index then", name);
+    return index;
+}
+
 void order_parse_rest(struct stage *s, struct words *w, const struct flag *flags, struct order *o)
 {
     while (!at_boundary(w)) {
@@ -198,6 +220,10 @@ void order_parse_rest(struct stage *s, struct words *w, const struct flag *flags
             o->draft.persistent = PERSISTENT_ONLINE;
         else if (words_take(w, "unwanted"))
             o->draft.persistent = PERSISTENT_OFFLINE;
+        else if (words_take(w, "as-of"))
+            o->draft.expect = take_read(s, w, &o->draft);
+        else if (words_take(w, "expect"))
+            o->draft.expect = strtoull(needed(s, w, "an index"), NULL, 10);
         else if (words_take(w, "flags"))
             take_number(s, w, &o->draft.flags);
         else if (words_take(w, "level"))

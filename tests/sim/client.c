@@ -218,6 +218,8 @@ static void submit(void *arg)
     p.command.seq = call->seq;
     p.command.until_ms = call->until_ms;
     p.command.again = call->until_ms == 0;
+    if (p.command.expect != 0) /* The editor has just read this copy, which may be behind. */
+        p.command.expect = oracle_changed_index(replica_cluster(d->replica), &p.command);
     /* As the API does. A build that knows only the first level passes any property on, and has no
      * call or parameter for the rest. */
     struct command checked = p.command;

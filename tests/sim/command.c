@@ -128,6 +128,8 @@ static void take_member(struct parsed *p, const char *key, char *value)
         d->author = author_of(value);
     else if (strcmp(key, "token") == 0)
         d->token = (uint32_t)number;
+    else if (strcmp(key, "expect") == 0)
+        d->expect = number;
     else if (strcmp(key, "persistent") == 0)
         d->persistent = (uint32_t)number;
     else if (strcmp(key, "drain") == 0)

@@ -785,6 +785,18 @@ static void plan_wanted(struct schedule *to, uint64_t seed, const struct profile
         workload_wanted_call(m, &r, to, at);
 }
 
+static void plan_edits(struct schedule *to, uint64_t seed, const struct profile *s, struct model *m,
+                       uint64_t at)
+{
+    struct rng r;
+
+    rng_seed(&r, seed, 172);
+    if (s->level < LEVEL_MAX || !rng_chance(&r, 300))
+        return;
+    for (; at < DURATION_MS; at += rng_range(&r, 1, 6000))
+        workload_edit_race(m, &r, to, at);
+}
+
 /* The cluster is secured, now and then opened again, and nodes change their keys, some just before
  * their daemons die. */
 static void plan_keys(struct schedule *to, uint64_t seed, const struct profile *s, uint64_t at)
@@ -830,6 +842,7 @@ void schedule_generate(struct schedule *to, uint64_t seed, const struct profile 
         plan_mishap(to, &trouble, s, m, at);
     plan_self_fencing(to, seed, s, m, ready);
     plan_access(to, seed, m, ready);
+    plan_edits(to, seed, s, m, ready);
     plan_wanted(to, seed, s, m, ready);
     model_free(m);
     plan_fencing(to, seed, s, ready);

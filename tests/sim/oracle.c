@@ -453,7 +453,10 @@ static void watch(struct annals *a, struct cluster *c, uint64_t stamp_ms, const 
     uint64_t before = first ? cluster_objects_digest(c) : 0;
     bool may = oracle_may_change(c, cmd);
     uint32_t counter = oracle_counter(c);
+    struct edit_watch edit;
 
+    if (first)
+        oracle_before_edit(c, cmd, &edit);
     oracle_judge_reader(c);
     if (first && current)
         oracle_before_fencing(c);
@@ -482,6 +485,7 @@ static void watch(struct annals *a, struct cluster *c, uint64_t stamp_ms, const 
     if (a == &annals[1])
         commands_note(stamp_ms, cmd);
     oracle_judge_access(c, cmd, ret, may, !is_due && cluster_objects_digest(c) != before);
+    oracle_judge_edit(c, cmd, ret, &edit);
     oracle_judge_registry(c, cmd, ret, counter);
     bool inherited = is_inherited(a, index, &r);
     remember(a, index, &r);

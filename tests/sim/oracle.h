@@ -41,6 +41,21 @@ uint32_t oracle_counter(const struct cluster *c);
 void oracle_judge_registry(const struct cluster *c, const struct command *cmd,
                            const struct reply *reply, uint32_t before);
 
+/* oracle_edit.c: oracle_before_edit() looks at the state before a command. */
+enum { EDIT_GROUPS_MAX = 16 };
+struct edit_watch {
+    struct edit_group {
+        uint64_t id, changed_index, digest;
+    } groups[EDIT_GROUPS_MAX];
+    unsigned count;
+    bool is_outdated; /* The command expects a changed_index that its object does not have. */
+};
+/* Get that of the group or resource which `cmd` sets; 0: there is none. */
+uint64_t oracle_changed_index(const struct cluster *c, const struct command *cmd);
+void oracle_before_edit(const struct cluster *c, const struct command *cmd, struct edit_watch *ret);
+void oracle_judge_edit(const struct cluster *c, const struct command *cmd,
+                       const struct reply *reply, const struct edit_watch *before);
+
 /* oracle_leave.c: the first node has applied a command. */
 void oracle_judge_leaving(const struct cluster *c);
 void oracle_forget_leaving(void);

@@ -76,6 +76,8 @@ void clients_on_answer(void (*fn)(const char *text, uint32_t code));
 /* finale.c: faults are over; does everything come to rest? */
 void finale_run(void);
 
+/* Let two clients edit the same group at nearly the same time, each with `expect`. */
+void workload_edit_race(struct model *m, struct rng *r, struct schedule *s, uint64_t at_ms);
 /* Set the wanted state of a group or resource by itself. */
 void workload_wanted_call(struct model *m, struct rng *r, struct schedule *s, uint64_t at_ms);
 

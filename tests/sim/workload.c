@@ -426,6 +426,19 @@ void workload_wanted_call(struct model *m, struct rng *r, struct schedule *s, ui
                      change);
 }
 
+void workload_edit_race(struct model *m, struct rng *r, struct schedule *s, uint64_t at_ms)
+{
+    const char *group = m->groups[rng_below(r, m->count)].name;
+
+    for (unsigned client = 1; client <= 2; client++) {
+        bool of_group = rng_chance(r, 600);
+
+        schedule_add(s, at_ms + rng_below(r, 5), "call c%u %s%s%s expect=1 Description:e%u", client,
+                     of_group ? "group-set name=" : "resource-set name=r", group + !of_group,
+                     of_group ? "" : ".1", (unsigned)rng_below(r, 1000));
+    }
+}
+
 void workload_fencing_call(struct model *m, struct schedule *s, uint64_t at_ms)
 {
     add_call(m, s, at_ms, some_kind(m, fencing_kinds, COUNT(fencing_kinds)), OPERATOR);

@@ -1,0 +1,109 @@
+/* No update is lost: whatever changes the settings of a group changes its `changed_index`, and a
+ * call that expects another one is not accepted. */
+#include <inttypes.h>
+#include <string.h>
+
+#include "base/bytes.h"
+#include "base/digest.h"
+#include "base/error.h"
+#include "tests/sim/oracle.h"
+
+static void add_property(const struct property *p, struct sink *s)
+{
+    if (name_equal(p->name, "DefaultOwner")) /* Moves change it. */
+        return;
+    sink_str(s, p->name);
+    if (p->type == PROPERTY_DWORD)
+        sink_uint(s, p->dword);
+    else
+        sink_bin(s, p->text, p->text_len);
+}
+
+static void add_commons(enum object_kind kind, const void *object, struct sink *s)
+{
+    const struct common_property *common;
+    struct property p;
+
+    for (unsigned i = 0; (common = common_property(kind, i)) != NULL; i++)
+        if (common_property_value(kind, object, common->name, &p))
+            add_property(&p, s);
+}
+
+static void add_resource(const struct cluster *c, const struct resource *r, struct sink *s)
+{
+    struct bytes needs = BYTES_INIT;
+    uint64_t owners = r->possible != NULL; /* A sum: a replaced node changes its place. */
+
+    sink_str(s, r->name);
+    add_commons(OBJECT_RESOURCE, r, s);
+    for (unsigned i = 0; i < r->property_count; i++)
+        add_property(&r->properties[i], s);
+    for (unsigned i = 0; i < r->possible_count; i++) {
+        const char *name = cluster_node(c, r->possible[i])->name;
+
+        owners += digest_bytes(name, strlen(name));
+    }
+    sink_uint(s, owners);
+    resource_expression_text(r, &needs);
+    sink_uint(s, needs.len > 0 ? digest_bytes(needs.data, needs.len) : 0);
+    bytes_release(&needs);
+}
+
+static uint64_t settings_digest(const struct cluster *c, const struct group *g)
+{
+    struct digest_sink d;
+
+    digest_sink_begin(&d);
+    sink_str(&d.sink, g->name);
+    add_commons(OBJECT_GROUP, g, &d.sink);
+    for (unsigned i = 0; i < g->preferred_count; i++)
+        sink_str(&d.sink, cluster_node(c, g->preferred[i])->name);
+    for (unsigned i = 0; i < g->resource_count; i++)
+        add_resource(c, g->resources[i], &d.sink);
+    return digest_sink_end(&d);
+}
+
+uint64_t oracle_changed_index(const struct cluster *c, const struct command *cmd)
+{
+    if (cmd->kind == COMMAND_GROUP_SET) {
+        const struct group *g = cluster_group_by_name(c, cmd->name);
+
+        return g != NULL ? g->changed_index : 0;
+    }
+    const struct resource *r = cluster_resource_by_name(c, cmd->name);
+    return r != NULL ? r->changed_index : 0;
+}
+
+void oracle_before_edit(const struct cluster *c, const struct command *cmd, struct edit_watch *ret)
+{
+    const struct group *g = NULL;
+
+    ret->count = 0;
+    ret->is_outdated = cmd->expect != 0 && cmd->expect != oracle_changed_index(c, cmd);
+    if (cluster_level(c) < CHANGED_LEVEL || cmd->kind == COMMAND_PULSE ||
+        cmd->kind == COMMAND_REPORT)
+        return;
+    while ((g = cluster_next_group(c, g)) != NULL && ret->count < EDIT_GROUPS_MAX)
+        ret->groups[ret->count++] =
+            (struct edit_group){g->id, g->changed_index, settings_digest(c, g)};
+}
+
+void oracle_judge_edit(const struct cluster *c, const struct command *cmd,
+                       const struct reply *reply, const struct edit_watch *before)
+{
+    uint64_t index = cluster_index(c);
+    bool is_accepted = reply->code == 0 || reply->code == ERROR_RESOURCE_PROPERTIES_STORED;
+
+    if (reply->index == index &&
+        (before->is_outdated ? is_accepted : reply->code == ERROR_REVISION_MISMATCH))
+        fail("[%" PRIu64 "] %s expects %" PRIu64 ", which is %s, and gets code %u", index,
+             cmd->name, cmd->expect, before->is_outdated ? "outdated" : "current", reply->code);
+    for (unsigned i = 0; i < before->count; i++) {
+        const struct group *g = cluster_group(c, before->groups[i].id);
+
+        if (g != NULL && g->changed_index == before->groups[i].changed_index &&
+            settings_digest(c, g) != before->groups[i].digest)
+            fail("[%" PRIu64 "] %s changes the settings of %s, but not its changed_index", index,
+                 command_kind_name(cmd->kind), g->name);
+    }
+}
