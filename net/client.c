@@ -30,6 +30,9 @@ struct client {
     struct msgpack_scan scan;   /* Scan of that frame. */
     struct bytes notifications; /* Whole frames that came during calls. */
     size_t notifications_start;
+    client_meter meter; /* Or NULL. */
+    uint32_t meter_code;
+    const char *meter_message;
 };
 
 uint32_t client_open_tls(const struct address *address, struct tls_key *key, unsigned timeout_ms,
@@ -69,6 +72,11 @@ const struct tls_peer *client_tls(const struct client *c)
     return c->stream.session != NULL ? c->stream.engine->peer(c->stream.session) : NULL;
 }
 
+void client_set_meter(struct client *c, client_meter meter)
+{
+    c->meter = meter;
+}
+
 void client_interrupt(struct client *c)
 {
     shutdown(c->stream.fd, SHUT_RDWR);
@@ -101,6 +109,9 @@ static int receive_frame(struct client *c, uint64_t deadline_ms, const uint8_t *
                                   CLIENT_FRAME_MAX);
         if (result == MSGPACK_SCAN_BAD)
             return EBADMSG;
+        if (c->meter != NULL &&
+            (c->meter_code = c->meter(c->in.len - c->in_start, &c->meter_message)) != 0)
+            return ECANCELED;
         if (result == MSGPACK_SCAN_DONE) {
             *ret = c->in.data + c->in_start;
             *ret_len = c->scan.position;
@@ -213,6 +224,10 @@ static int response_wait(struct client *c, uint64_t deadline_ms, struct arena *a
 static uint32_t client_break(struct client *c, int rc, struct arena *a, const char **ret_message)
 {
     c->broken = true;
+    if (c->meter_code != 0) {
+        *ret_message = c->meter_message;
+        return c->meter_code;
+    }
     *ret_message =
         arena_printf(a, "%s: %s", c->peer, rc == ETIMEDOUT ? "no answer in time" : strerror(rc));
     return rc == ETIMEDOUT ? (uint32_t)ERROR_TIMEOUT : (uint32_t)RPC_S_CALL_FAILED;

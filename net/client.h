@@ -28,6 +28,11 @@ uint32_t client_open_tls(const struct address *address, struct tls_key *key, uns
                          struct client **ret, char **ret_why);
 /* Get what the TLS handshake has proved; NULL for a plain connection. */
 const struct tls_peer *client_tls(const struct client *c);
+/* From now on, ask `meter` before more of an answer is read, with the bytes that have come so far.
+ * The meter may block. If it returns an error code, with a static text, the call fails with both,
+ * and the client is unusable. */
+typedef uint32_t (*client_meter)(size_t bytes, const char **ret_message);
+void client_set_meter(struct client *c, client_meter meter);
 /* Make the call or wait that another thread is in fail at once, and all later ones. The caller must
  * keep that thread from closing the client meanwhile. */
 void client_interrupt(struct client *c);
