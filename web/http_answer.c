@@ -1,8 +1,15 @@
 #include <assert.h>
 #include <stdlib.h>
+#include <zlib.h>
 
 #include "web/http_private.h"
 #include "web/json.h"
+
+enum {
+    COMPRESS_FROM_BYTES = 4096,
+    GZIP_WINDOW_BITS = 15 + 16, /* The largest window; 16 asks for gzip's header. */
+    GZIP_MEMORY_LEVEL = 8,
+};
 
 static const struct http_pair default_headers[] = {
     {"Cache-Control", "no-store"},
@@ -63,6 +70,40 @@ bool http_answer_unchanged(struct exchange *x, const char *etag)
         return false;
     http_answer(x, 304, NULL, NULL, 0);
     return true;
+}
+
+static bool accepts_gzip(const struct exchange *x)
+{
+    const char *accepted = http_header(x, "Accept-Encoding");
+    const char *gzip = accepted != NULL ? strcasestr(accepted, "gzip") : NULL;
+
+    if (gzip == NULL)
+        return false;
+    const char *weight = gzip + 4 + strspn(gzip + 4, "; ");
+    return strncmp(weight, "q=", 2) != 0 || strtod(weight + 2, NULL) > 0;
+}
+
+void request_compress(struct request *r)
+{
+    struct bytes packed = BYTES_INIT;
+    z_stream z = {.next_in = r->answer.data, .avail_in = (uInt)r->answer.len};
+
+    if (r->answer.len < COMPRESS_FROM_BYTES)
+        return;
+    http_add_header(&r->x, "Vary", "Accept-Encoding");
+    if (!accepts_gzip(&r->x) || deflateInit2(&z, Z_BEST_SPEED, Z_DEFLATED, GZIP_WINDOW_BITS,
+                                             GZIP_MEMORY_LEVEL, Z_DEFAULT_STRATEGY) != Z_OK)
+        return;
+    /* With no more room than the answer has, data that would grow is left as it is. */
+    z.avail_out = z.avail_in;
+    z.next_out = bytes_reserve(&packed, z.avail_out);
+    if (deflate(&z, Z_FINISH) == Z_STREAM_END) {
+        bytes_release(&r->answer);
+        bytes_append(&r->answer, packed.data, z.total_out);
+        http_add_header(&r->x, "Content-Encoding", "gzip");
+    }
+    deflateEnd(&z);
+    bytes_release(&packed);
 }
 
 static struct MHD_Response *response_make(struct request *r)

@@ -31,7 +31,9 @@ static inline struct request *request_of(struct exchange *x)
 
 /* Decode the query into the exchange. If it is malformed, answer with 400. */
 void request_read_query(struct request *r);
-/* Hand the answer to libmicrohttpd, and free all that the request holds but the struct itself. */
+/* Compress a large answer, if the caller takes that. */
+void request_compress(struct request *r);
+/* Hand the answer to libmicrohttpd, and call request_release(). */
 enum MHD_Result request_send(struct request *r);
 /* Free all that the request holds but the struct itself. May be called again. */
 void request_release(struct request *r);

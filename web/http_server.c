@@ -11,6 +11,7 @@
 #include "web/guard.h"
 #include "web/http_private.h"
 #include "web/routes.h"
+#include "web/turns.h"
 
 /* Finite-field groups are left out: a stranger could choose one that costs 100 ms a handshake. */
 #define PRIORITIES                                                                         \
@@ -37,6 +38,7 @@ struct http_server {
     const struct web *web;
     struct seats *seats;
     struct certificate *certificate;
+    struct turns *turns;
     struct speaker speakers[HTTP_KIND_COUNT];
 };
 
@@ -169,8 +171,15 @@ static void on_body(struct request *r, const char *data, size_t len)
 
 static void run_handler(struct request *r)
 {
+    const char *message;
+
     if (!seat_enter(r->seat, SEAT_WORKING)) {
         http_problem(&r->x, 503, RPC_S_SERVER_TOO_BUSY, "too many requests are under way");
+        return;
+    }
+    uint32_t code = turn_claim(r->body.len, &message);
+    if (code != 0) {
+        http_refusal(&r->x, code, message);
         return;
     }
     if (r->body.len > 0) {
@@ -179,12 +188,14 @@ static void run_handler(struct request *r)
         r->x.body_len = r->body.len;
     }
     r->route->handle(&r->x);
+    request_compress(r);
 }
 
 static enum MHD_Result finish(struct request *r)
 {
     if (r->stream == NULL)
         seat_enter(r->seat, SEAT_SENDING);
+    seat_hold(r->seat, r->answer.len);
     return request_send(r);
 }
 
@@ -210,9 +221,12 @@ static enum MHD_Result on_request(void *user, struct MHD_Connection *c, const ch
         *len = 0;
         return MHD_YES;
     }
+    turn_begin(speaker->server->turns);
     if (r->x.status == 0)
         run_handler(r);
-    return finish(r);
+    enum MHD_Result result = finish(r);
+    turn_end();
+    return result;
 }
 
 static void on_completed(void *user, struct MHD_Connection *c, void **context,
@@ -263,6 +277,7 @@ struct http_server *http_server_new(const struct web *web, struct seats *seats,
     struct http_server *s = xmalloc(sizeof *s);
 
     *s = (struct http_server){.web = web, .seats = seats, .certificate = certificate};
+    s->turns = turns_new();
     for (enum http_kind kind = 0; kind < HTTP_KIND_COUNT; kind++) {
         struct speaker *speaker = &s->speakers[kind];
 
@@ -281,6 +296,7 @@ void http_server_free(struct http_server *s)
     for (enum http_kind kind = 0; kind < HTTP_KIND_COUNT; kind++)
         if (s->speakers[kind].daemon != NULL)
             MHD_stop_daemon(s->speakers[kind].daemon);
+    turns_free(s->turns);
     free(s);
 }
 

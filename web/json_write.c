@@ -68,8 +68,10 @@ static void write_str(struct sink *s, const char *text, size_t len)
         if (i == len)
             break;
         unsigned char c = (unsigned char)text[i];
-        if (c == '"' || c == '\\' || c == '\n')
-            bytes_append(j->out, (char[]){'\\', c == '\n' ? 'n' : text[i]}, 2);
+        if (c == '"' || c == '\\')
+            bytes_append(j->out, (char[]){'\\', text[i]}, 2);
+        else if (c == '\n')
+            bytes_append(j->out, "\\n", 2);
         else
             bytes_printf(j->out, "\\u%04x", c < ' ' ? c : 0xFFFDU);
     }

@@ -1,15 +1,18 @@
 #include "web/link.h"
 
+#include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
 
 #include "base/error.h"
 #include "base/memory.h"
+#include "web/turns.h"
 
 enum { CONNECT_MS = 2000 };
 
 struct link {
     struct address address;
+    atomic_bool hanging;
 };
 
 struct link *link_new(const char *socket)
@@ -26,8 +29,12 @@ void link_free(struct link *l)
     free(l);
 }
 
-static uint32_t connect_daemon(struct link *l, struct arena *a, struct client **ret,
-                               const char **ret_message)
+void link_set_hanging(struct link *l, bool hanging)
+{
+    l->hanging = hanging;
+}
+
+uint32_t link_probe(struct link *l, struct arena *a, struct client **ret, const char **ret_message)
 {
     char *why = NULL;
 
@@ -36,6 +43,19 @@ static uint32_t connect_daemon(struct link *l, struct arena *a, struct client **
     *ret_message = arena_printf(a, "holdfastd cannot be reached on this node: %s", why);
     free(why);
     return RPC_S_SERVER_UNAVAILABLE;
+}
+
+static uint32_t connect_daemon(struct link *l, struct arena *a, struct client **ret,
+                               const char **ret_message)
+{
+    if (l->hanging) {
+        *ret_message = "holdfastd hangs on this node";
+        return RPC_S_SERVER_UNAVAILABLE;
+    }
+    uint32_t code = link_probe(l, a, ret, ret_message);
+    if (code == 0)
+        client_set_meter(*ret, turn_claim);
+    return code;
 }
 
 uint32_t link_open(struct link *l, const struct visitor *visitor, struct arena *a,

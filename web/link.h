@@ -21,6 +21,11 @@ uint32_t link_open(struct link *l, const struct visitor *visitor, struct arena *
                    struct client **ret, const char **ret_message);
 void link_close(struct link *l, struct client *c); /* A NULL client is fine. */
 
+/* For the follower of web/changes.h. While the daemon is said to hang, link_open() fails at once.
+ * link_probe() connects as holdfast-web itself even then. */
+void link_set_hanging(struct link *l, bool hanging);
+uint32_t link_probe(struct link *l, struct arena *a, struct client **ret, const char **ret_message);
+
 /* Make one call on a connection of its own. The arguments are those of link_open() and
  * client_call(): `params` is a map in MessagePack (net/msgpack.h), or NULL. */
 uint32_t link_call(struct link *l, const struct visitor *visitor, const char *method,

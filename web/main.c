@@ -1,17 +1,22 @@
 /* holdfast-web: the console, the REST API and the metrics of one node (docs/web.md). */
 #include <getopt.h>
+#include <malloc.h>
+#include <poll.h>
 #include <signal.h>
 #include <stdlib.h>
 #include <sys/signalfd.h>
 #include <unistd.h>
 
+#include "base/clock.h"
 #include "base/config_text.h"
 #include "base/log.h"
 #include "base/version.h"
+#include "web/changes.h"
 #include "web/door.h"
 #include "web/link.h"
 
-enum { EXIT_USAGE = 2, SWEEP_MS = 500 };
+enum { EXIT_USAGE = 2, SWEEP_MS = 500, STOP_MS = 5000, STOP_LOOK_MS = 10 };
+enum { MAPPED_FROM_BYTES = 128 << 10 };
 
 static const char usage[] =
     "Usage: holdfast-web [--config FILE] [--check]\n"
@@ -40,6 +45,21 @@ static int signals_open(void)
     return signalfd(-1, &set, SFD_NONBLOCK | SFD_CLOEXEC);
 }
 
+/* Let the requests under way get their answers. A handler may wait for minutes and cannot be
+ * interrupted, so the process ends around one that takes too long. */
+static void finish_requests(struct seats *seats)
+{
+    uint64_t end_ms = clock_boot_ms() + STOP_MS;
+
+    while (!seats_close(seats)) {
+        if (clock_boot_ms() > end_ms) {
+            log_warn("web", "some requests get no answer");
+            _exit(EXIT_SUCCESS);
+        }
+        poll(NULL, 0, STOP_LOOK_MS);
+    }
+}
+
 /* Serve until a signal says to stop. */
 static int serve(const struct web *web, struct door *door, struct certificate *certificate,
                  int signals)
@@ -50,8 +70,7 @@ static int serve(const struct web *web, struct door *door, struct certificate *c
 
     if (server == NULL) {
         log_error("web", "the HTTP server cannot be started");
-        seats_free(seats);
-        return EXIT_FAILURE;
+        log_exit(EXIT_FAILURE);
     }
     for (;;) {
         door_serve(door, server, signals, SWEEP_MS);
@@ -63,6 +82,8 @@ static int serve(const struct web *web, struct door *door, struct certificate *c
         certificate_reload(certificate);
     }
     log_info("web", "stopping");
+    changes_stop(web->changes);
+    finish_requests(seats);
     http_server_free(server);
     seats_free(seats);
     return EXIT_SUCCESS;
@@ -73,9 +94,11 @@ static int run_parts(struct web *web, struct door *door, struct certificate *cer
                      int signals)
 {
     web->link = link_new(web->config->socket);
+    web->changes = changes_new(web->link);
 
     int status = serve(web, door, certificate, signals);
 
+    changes_free(web->changes);
     link_free(web->link);
     return status;
 }
@@ -86,6 +109,10 @@ static int run(const struct web_config *config, const struct names *names)
     int signals = signals_open();
     int status = EXIT_FAILURE;
 
+    /* glibc would give each thread a heap of its own, and raise the size from which it maps memory:
+     * either keeps freed memory from being used again. */
+    mallopt(M_ARENA_MAX, 1);
+    mallopt(M_MMAP_THRESHOLD, MAPPED_FROM_BYTES);
     struct certificate *certificate = certificate_new(config, names);
     if (certificate == NULL)
         goto close_signals;

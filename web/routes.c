@@ -2,10 +2,14 @@
 
 #include "base/error.h"
 #include "web/assets.h"
+#include "web/changes.h"
 #include "web/guard.h"
 
 /* The first route that fits counts. */
 static const struct route routes[] = {
+    {"/health", ROLE_NONE, changes_handle_health},
+    {"/ready", ROLE_NONE, changes_handle_ready},
+    {"/api/v1/changes", ROLE_READ, changes_handle_stream},
     {"/", ROLE_NONE, assets_handle},
 };
 

@@ -121,6 +121,17 @@ void seats_sweep(struct seats *s)
     pthread_mutex_unlock(&s->lock);
 }
 
+bool seats_close(struct seats *s)
+{
+    pthread_mutex_lock(&s->lock);
+    for (struct seat *seat = s->list; seat != NULL; seat = seat->next)
+        if (!seat->ended && seat->state == SEAT_READING)
+            seat_end(seat);
+    bool closed = s->count == 0;
+    pthread_mutex_unlock(&s->lock);
+    return closed;
+}
+
 static struct peer *peer_of(struct seats *s, const char *address)
 {
     struct peer *peer = s->peers;

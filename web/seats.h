@@ -33,6 +33,8 @@ struct seats *seats_new(void);
 void seats_free(struct seats *s); /* No seat may be left. */
 /* End the connections whose time is over. Call this a few times a second. */
 void seats_sweep(struct seats *s);
+/* End the connections that wait for a request. Returns true once all connections are ended. */
+bool seats_close(struct seats *s);
 
 /* Seat the connection `fd` of the IP address `peer`, in SEAT_READING. Call seat_leave() before `fd`
  * is closed. */

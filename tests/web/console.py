@@ -116,7 +116,7 @@ class Web:
 
     def __exit__(self, kind, value, trace):
         if kind is not None and self.log.exists():
-            print(f"---- holdfast-web of {self.node}:", self.log.read_text(errors="replace")[-4000:])
+            print(f"---- web of {self.node}:", self.log.read_text(errors="replace")[-4000:])
         try:
             self.stop()
         finally:

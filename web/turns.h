@@ -1,0 +1,26 @@
+/* Lets only a few handlers at once work on much data. A decoded answer and its JSON take about
+ * eight times the bytes that the daemon sent, so many large answers at once would not fit into
+ * memory. Handlers with little data never wait.
+ *
+ * Handlers need not know of this: web/link.h claims for the answers that they receive. */
+#ifndef HOLDFAST_WEB_TURNS_H
+#define HOLDFAST_WEB_TURNS_H
+
+#include <stddef.h>
+#include <stdint.h>
+
+struct turns;
+
+struct turns *turns_new(void);
+void turns_free(struct turns *t);
+
+/* Mark the beginning and the end of a handler in this thread. turn_end() gives back what was
+ * claimed in between. */
+void turn_begin(struct turns *t);
+void turn_end(void);
+/* Claim room for `bytes` of input, in this thread; outside of a handler any size passes. May wait
+ * some seconds. Returns 0; or, with a static text in *ret_message, RPC_S_SERVER_TOO_BUSY, or
+ * ERROR_MORE_DATA if there is never room for so much. */
+uint32_t turn_claim(size_t bytes, const char **ret_message);
+
+#endif
