@@ -83,6 +83,24 @@ static void log_use(int fd)
     process_log.fd = fd;
 }
 
+static const char *const format_names[] = {
+    [LOG_FORMAT_TEXT] = "text", [LOG_FORMAT_JSON] = "json", [LOG_FORMAT_JOURNAL] = "journal"};
+
+bool log_format_parse(const char *name, enum log_format *ret)
+{
+    for (enum log_format format = LOG_FORMAT_TEXT; format <= LOG_FORMAT_JOURNAL; format++)
+        if (strcmp(name, format_names[format]) == 0) {
+            *ret = format;
+            return true;
+        }
+    return false;
+}
+
+void log_set_format(enum log_format format)
+{
+    log_line_format_in_use = format;
+}
+
 unsigned log_open(const char *path, const char *who, enum log_level level_min)
 {
     int fd = path == NULL ? STDERR_FILENO : log_open_file(path);
@@ -102,7 +120,7 @@ unsigned log_open(const char *path, const char *who, enum log_level level_min)
     process_log.path = xstrdup(path);
     process_log.who = xstrdup(who);
     process_log.level_min = level_min;
-    process_log.to_journal = is_journal(fd);
+    process_log.to_journal = log_line_format_in_use != LOG_FORMAT_JOURNAL && is_journal(fd);
     pthread_mutex_unlock(&process_log.lock);
     return 0;
 }
@@ -185,8 +203,8 @@ static unsigned long log_pass(const char *lines, size_t len)
         return log_line_count(lines + passed, len - passed);
     if (w->pipe >= 0)
         log_take_back();
-    log_file_write(process_log.fd, process_log.who, &process_log.loss, lines + passed,
-                   len - passed);
+    log_file_write(process_log.fd, process_log.who, &process_log.loss, lines + passed, len - passed,
+                   false);
     return 0;
 }
 
@@ -194,11 +212,12 @@ static unsigned long log_pass(const char *lines, size_t len)
 static unsigned long log_pass_loss(const char *format, ...) __attribute__((format(printf, 1, 2)));
 static unsigned long log_pass_loss(const char *format, ...)
 {
+    const struct log_head head = {LOG_WARN_, process_log.who, "log", NULL};
     char line[LOG_LINE_BYTES];
     va_list args;
 
     va_start(args, format);
-    size_t len = log_line_format(line, LOG_WARN_, process_log.who, "log", format, args);
+    size_t len = log_line_format(line, &head, format, args);
     va_end(args);
     return log_pass(line, len);
 }
@@ -251,20 +270,21 @@ void log_release(void)
     errno = saved_errno;
 }
 
-void log_write(enum log_level level, const char *area, const char *format, ...)
+static void log_put(enum log_level level, const char *area, const struct log_about *about,
+                    const char *format, va_list args) __attribute__((format(printf, 4, 0)));
+static void log_put(enum log_level level, const char *area, const struct log_about *about,
+                    const char *format, va_list args)
 {
     char line[LOG_LINE_BYTES];
     int saved_errno = errno; /* Logging an error must not change errno. */
-    va_list args;
 
     pthread_mutex_lock(&process_log.lock);
     if (level < process_log.level_min)
         goto unlock;
     if (log_reopen_soon)
         log_open_anew();
-    va_start(args, format);
-    size_t len = log_line_format(line, level, process_log.who, area, format, args);
-    va_end(args);
+    const struct log_head head = {level, process_log.who, area, about};
+    size_t len = log_line_format(line, &head, format, args);
     if (process_log.to_journal)
         len = log_line_add_priority(line, len, level);
     log_put_line(line, len);
@@ -277,6 +297,25 @@ void log_write(enum log_level level, const char *area, const char *format, ...)
 unlock:
     pthread_mutex_unlock(&process_log.lock);
     errno = saved_errno;
+}
+
+void log_write(enum log_level level, const char *area, const char *format, ...)
+{
+    va_list args;
+
+    va_start(args, format);
+    log_put(level, area, NULL, format, args);
+    va_end(args);
+}
+
+void log_write_about(enum log_level level, const char *area, const struct log_about *about,
+                     const char *format, ...)
+{
+    va_list args;
+
+    va_start(args, format);
+    log_put(level, area, about, format, args);
+    va_end(args);
 }
 
 /* Tell of lost lines before the end, when no later line will do it. Lock held. */

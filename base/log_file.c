@@ -5,6 +5,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "base/log_journal.h"
 #include "base/log_line.h"
 
 /* Returns whether all was written. If not, records in `loss` the error, and whether the file now
@@ -37,7 +38,8 @@ static size_t format_line(char line[LOG_LINE_BYTES], const char *who, const char
     va_list args;
 
     va_start(args, format);
-    size_t len = log_line_format(line, LOG_WARN_, who, "log", format, args);
+    size_t len =
+        log_line_format(line, &(struct log_head){LOG_WARN_, who, "log", NULL}, format, args);
     va_end(args);
     return len;
 }
@@ -52,6 +54,7 @@ bool log_file_tell_loss(int fd, const char *who, struct log_loss *loss)
     size_t len = format_line(text + 1, who, "%lu %s missing here: %s", loss->lines,
                              loss->lines == 1 ? "line of the log is" : "lines of the log are",
                              strerror(loss->error));
+    len = log_journal_strip(text + 1, len); /* The lines are missing in the file. */
     bool told =
         loss->cut ? put(fd, loss, text, len + 1, &written) : put(fd, loss, text + 1, len, &written);
     if (told)
@@ -59,7 +62,8 @@ bool log_file_tell_loss(int fd, const char *who, struct log_loss *loss)
     return told;
 }
 
-void log_file_write(int fd, const char *who, struct log_loss *loss, const char *lines, size_t len)
+static void write_lines(int fd, const char *who, struct log_loss *loss, const char *lines,
+                        size_t len)
 {
     size_t written = 0;
 
@@ -68,4 +72,27 @@ void log_file_write(int fd, const char *who, struct log_loss *loss, const char *
     /* Also count as missing a line that was written only in part, and a last line without a
      * newline. */
     loss->lines += log_line_count(lines + written, len - written) + (lines[len - 1] != '\n');
+}
+
+void log_file_write(int fd, const char *who, struct log_loss *loss, const char *lines, size_t len,
+                    bool may_wait)
+{
+    char text[LOG_LINE_BYTES];
+
+    if (log_line_format_in_use != LOG_FORMAT_JOURNAL) {
+        write_lines(fd, who, loss, lines, len);
+        return;
+    }
+    while (len > 0) {
+        size_t most = len < sizeof text ? len : sizeof text;
+        const char *newline = memchr(lines, '\n', most);
+        size_t one = newline != NULL ? (size_t)(newline - lines) + 1 : most;
+
+        if (!log_journal_send(lines, one, may_wait)) {
+            memcpy(text, lines, one);
+            write_lines(fd, who, loss, text, log_journal_strip(text, one));
+        }
+        lines += one;
+        len -= one;
+    }
 }

@@ -15,8 +15,10 @@ struct log_loss {        /* Zeroed at first. */
 };
 
 /* Write whole lines to `fd`; if that fails, count them in `loss`. `who` is the node name for the
- * line that reports the loss, or NULL (log_line.h). */
-void log_file_write(int fd, const char *who, struct log_loss *loss, const char *lines, size_t len);
+ * line that reports the loss, or NULL (log_line.h). Lines for the journal go there instead, if it
+ * takes them; `may_wait` allows waiting for it. */
+void log_file_write(int fd, const char *who, struct log_loss *loss, const char *lines, size_t len,
+                    bool may_wait);
 /* Say how many lines are missing. Returns false if this cannot be written yet. */
 bool log_file_tell_loss(int fd, const char *who, struct log_loss *loss);
 

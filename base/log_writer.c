@@ -40,17 +40,18 @@ struct file {
 
 static void put(struct file *file, const char *text, size_t len)
 {
-    log_file_write(STDOUT_FILENO, file->who, &file->loss, text, len);
+    log_file_write(STDOUT_FILENO, file->who, &file->loss, text, len, true);
 }
 
 static void tell(struct file *file, const char *format, ...) __attribute__((format(printf, 2, 3)));
 static void tell(struct file *file, const char *format, ...)
 {
+    const struct log_head head = {LOG_ERROR_, file->who, "log", NULL};
     char line[LOG_LINE_BYTES];
     va_list args;
 
     va_start(args, format);
-    put(file, line, log_line_format(line, LOG_ERROR_, file->who, "log", format, args));
+    put(file, line, log_line_format(line, &head, format, args));
     va_end(args);
 }
 

@@ -366,6 +366,8 @@ void config_print(const struct config *c, FILE *to)
             c->socket);
     if (c->log != NULL)
         fprintf(to, "node.log = %s\n", c->log);
+    if (c->log_format != NULL)
+        fprintf(to, "node.log_format = %s\n", c->log_format);
     if (c->listen_given) {
         address_format(&c->listen, listen, sizeof listen);
         fprintf(to, "node.listen = %s\n", listen);
@@ -393,6 +395,7 @@ void config_release(struct config *c)
     free(c->data_dir);
     free(c->socket);
     free(c->log);
+    free(c->log_format);
     free(c->monitor);
     free(c->cluster);
     free(c->cluster_given);

@@ -43,6 +43,7 @@ struct config {
     char *data_dir;
     char *socket;  /* Path of the API's socket; default /run/holdfast/api.sock. */
     char *log;     /* NULL: standard error. */
+    char *log_format; /* For log_format_parse(); NULL: text. */
     char *monitor; /* Path of holdfast-monitor; default: beside holdfastd. */
     struct address listen;
     bool listen_given;
@@ -104,8 +105,9 @@ static inline unsigned config_lease_needed_ms(const struct config_timing *t, uns
 void config_release(struct config *c);
 
 /* Print what the file says, one KEY = VALUE a line, as `holdfastd --print` shows it to programs:
- * [node] name, data, socket, log, listen and address (with its role, as in a peer), [cluster] name,
- * secret, join and peers, and [tls]. Keys that are not given and have no default are left out. */
+ * [node] name, data, socket, log, log_format, listen and address (with its role, as in a peer),
+ * [cluster] name, secret, join and peers, and [tls]. Keys that are not given and have no default
+ * are left out. */
 void config_print(const struct config *c, FILE *to);
 
 /* This node among the peers; NULL if it is not among them. */

@@ -4,6 +4,7 @@
 #include <unistd.h>
 
 #include "base/config_text.h"
+#include "base/log.h"
 #include "base/memory.h"
 #include "base/text.h"
 #include "groupmgr/groupmgr.h"
@@ -121,6 +122,16 @@ static void set_debug(struct loading *l, const char *value, void *field)
     if (strcmp(value, "debug") != 0 && strcmp(value, "info") != 0)
         config_complain(l, l->line, "level is \"info\" or \"debug\", not \"%s\"", value);
     *at = strcmp(value, "debug") == 0;
+}
+
+static void set_log_format(struct loading *l, const char *value, void *field)
+{
+    enum log_format format;
+
+    if (log_format_parse(value, &format))
+        set_text(l, value, field);
+    else
+        config_complain(l, l->line, "log_format is " LOG_FORMAT_NAMES ", not \"%s\"", value);
 }
 
 static void set_profile(struct loading *l, const char *value, void *field)
@@ -291,6 +302,7 @@ static const struct key {
     {"node", "listen", set_listen, 0, false, false},
     {"node", "socket", set_socket, FIELD(socket), false, false},
     {"node", "log", set_path, FIELD(log), false, false},
+    {"node", "log_format", set_log_format, FIELD(log_format), false, false},
     {"node", "level", set_debug, FIELD(debug), false, false},
     {"node", "monitor", set_path, FIELD(monitor), false, false},
     {"cluster", "name", set_cluster, FIELD(cluster), true, false},

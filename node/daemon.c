@@ -218,7 +218,8 @@ static void open_monitor(struct daemon *d)
                                     .program = d->config->monitor,
                                     .node_name = d->config->node,
                                     .self_fence = d->config->self_fence,
-                                    .watchdog = d->config->watchdog};
+                                    .watchdog = d->config->watchdog,
+                                    .log_format = d->config->log_format};
     uint32_t code = monitor_open(&d->loop, &config, &daemon_monitor_callbacks, d, &d->monitor);
 
     if (code != 0) {

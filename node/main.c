@@ -11,6 +11,7 @@
 #include "base/config_text.h"
 #include "base/error.h"
 #include "base/log.h"
+#include "base/memory.h"
 #include "base/text.h"
 #include "base/version.h"
 #include "net/proof.h"
@@ -23,7 +24,7 @@
 #include "resources/run/self.h"
 
 static const char usage[] =
-    "usage: holdfastd [--config FILE] [--check | --print] [--foreground]\n"
+    "usage: holdfastd [--config FILE] [--check | --print] [--foreground] [--log-format FORMAT]\n"
     "\n"
     "The daemon of a Holdfast cluster: one runs on every node.\n"
     "\n"
@@ -33,6 +34,7 @@ static const char usage[] =
     "  --print         check it, and print what programs want to know of it\n"
     "  --foreground    keep no parent that starts the daemon again when it dies\n"
     "                  (also without it where systemd started this program)\n"
+    "  --log-format FORMAT  text, json or journal, instead of log_format of the file\n"
     "  --help          this text\n"
     "  --version       the version\n"
     "\n"
@@ -96,9 +98,21 @@ static void on_early_hangup(int signum)
     log_reopen_soon = 1;
 }
 
-/* Run the node until it is told to stop. Returns the exit status. */
-static int serve(struct config *config, bool foreground)
+/* Run the node until it is told to stop. `log_format` is that of the arguments, or NULL. Returns
+ * the exit status. */
+static int serve(struct config *config, bool foreground, const char *log_format)
 {
+    enum log_format format = LOG_FORMAT_TEXT;
+
+    if (log_format != NULL) {
+        free(config->log_format);
+        config->log_format = xstrdup(log_format);
+    }
+    if (config->log_format != NULL && !log_format_parse(config->log_format, &format)) {
+        fputs("holdfastd: --log-format is " LOG_FORMAT_NAMES "\n", stderr);
+        return 2;
+    }
+    log_set_format(format);
     uint32_t code = log_open(config->log, config->node, config->debug ? LOG_DEBUG_ : LOG_INFO_);
     if (code != 0) {
         fprintf(stderr, "holdfastd: cannot open the log %s: %s\n", config->log, error_text(code));
@@ -170,16 +184,20 @@ static int check_file(const char *path, struct config *config)
     return 0;
 }
 
+static const struct option options[] = {
+    {"config", required_argument, NULL, 'c'},
+    {"check", no_argument, NULL, 'k'},
+    {"print", no_argument, NULL, 'p'},
+    {"foreground", no_argument, NULL, 'f'},
+    {"log-format", required_argument, NULL, 'F'},
+    {"help", no_argument, NULL, 'h'},
+    {"version", no_argument, NULL, 'V'},
+    {0},
+};
+
 int main(int argc, char **argv)
 {
-    static const struct option options[] = {{"config", required_argument, NULL, 'c'},
-                                            {"check", no_argument, NULL, 'k'},
-                                            {"print", no_argument, NULL, 'p'},
-                                            {"foreground", no_argument, NULL, 'f'},
-                                            {"help", no_argument, NULL, 'h'},
-                                            {"version", no_argument, NULL, 'V'},
-                                            {0}};
-    const char *path = NULL;
+    const char *path = NULL, *log_format = NULL;
     bool check = false, print = false, foreground = false;
     struct config config;
     char version[VERSION_BYTES_MAX + 1];
@@ -198,6 +216,9 @@ int main(int argc, char **argv)
             break;
         case 'f':
             foreground = true;
+            break;
+        case 'F':
+            log_format = optarg;
             break;
         case 'h':
             fputs(usage, stdout);
@@ -231,7 +252,7 @@ int main(int argc, char **argv)
         config_release(&config);
         return 0;
     }
-    int status = check ? check_file(path, &config) : serve(&config, foreground);
+    int status = check ? check_file(path, &config) : serve(&config, foreground, log_format);
     config_release(&config);
     return status;
 }

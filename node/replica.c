@@ -299,6 +299,25 @@ const char *replica_split(const struct replica *r)
 
 /* ------------------------------------------------------------------- applying */
 
+/* Get the objects of event `e`. `n` is its node, or NULL if that has left the cluster. */
+static struct log_about objects_of(const struct cluster *c, const struct event *e,
+                                   const struct node *n)
+{
+    struct log_about about = {.node = n != NULL ? n->name : NULL, .index = e->index};
+
+    if (e->object == OBJECT_NODE)
+        about.node = e->name;
+    if (e->object == OBJECT_GROUP)
+        about.group = e->name;
+    if (e->object == OBJECT_RESOURCE) {
+        const struct resource *r = cluster_resource(c, e->id);
+
+        about.resource = e->name;
+        about.group = r != NULL ? r->group->name : NULL;
+    }
+    return about;
+}
+
 /* Log one line per transition, so that the log reads as the state diagram. The number of lines is
  * limited: when a node with all 65,536 resources is lost, writing them all would take longer than a
  * turn of the loop may last. */
@@ -325,11 +344,12 @@ static void log_changes(const struct replica *r)
         else if (e->object != OBJECT_CLUSTER) /* The cluster has neither a state nor a place. */
             snprintf(move, sizeof move, "%s -> %s on %s, ", event_state_name(e, e->from),
                      event_state_name(e, e->to), n != NULL ? n->name : "-");
-        log_info("state", "[%" PRIu64 "] %s %s: %s%s%s%s%s%s%s%s", e->index,
-                 object_kind_name(e->object), e->name, move, cause_name(e->cause),
-                 e->code != 0 ? ", " : "", e->code != 0 ? error_name(e->code) : "",
-                 e->text != NULL ? ": " : "", e->text != NULL ? e->text : "",
-                 e->by != NULL ? "; by " : "", e->by != NULL ? e->by->name : "");
+        const struct log_about about = objects_of(r->cluster, e, n);
+        log_write_about(LOG_INFO_, "state", &about, "[%" PRIu64 "] %s %s: %s%s%s%s%s%s%s%s",
+                        e->index, object_kind_name(e->object), e->name, move, cause_name(e->cause),
+                        e->code != 0 ? ", " : "", e->code != 0 ? error_name(e->code) : "",
+                        e->text != NULL ? ": " : "", e->text != NULL ? e->text : "",
+                        e->by != NULL ? "; by " : "", e->by != NULL ? e->by->name : "");
     }
     if (told < count)
         log_info("state",

@@ -27,12 +27,14 @@
 static const char usage[] =
     "usage: holdfast-monitor --dir DIR --node NAME [--log FILE] [--detach]\n"
     "                        [--self-fence none|watchdog|reboot] [--watchdog DEVICE]\n"
+    "                        [--log-format text|json|journal]\n"
     "\n"
     "Runs the resources of node NAME. Its socket, lock and pid file are in DIR.\n"
     "\n"
     "  --dir DIR     folder of this node's monitor; must exist\n"
     "  --node NAME   the node's name; services get it as HOLDFAST_NODE\n"
     "  --log FILE    append the log to FILE, not to standard error\n"
+    "  --log-format FORMAT  lines of text, lines of JSON, or entries of the journal\n"
     "  --detach      run in the background; return as soon as it serves\n"
     "  --self-fence HOW   how to reset this machine if a service outlives the lease\n"
     "  --watchdog DEVICE  for --self-fence watchdog; default: /dev/watchdog\n"
@@ -45,6 +47,7 @@ struct options {
     const char *dir, *node, *log, *watchdog;
     char *socket;
     enum self_fence self_fence;
+    enum log_format log_format;
     bool detach;
 };
 
@@ -55,6 +58,7 @@ static int parse_options(int argc, char **argv, struct options *ret)
         {"dir", required_argument, NULL, 'd'},
         {"node", required_argument, NULL, 'n'},
         {"log", required_argument, NULL, 'l'},
+        {"log-format", required_argument, NULL, 'F'},
         {"detach", no_argument, NULL, 'D'},
         {"self-fence", required_argument, NULL, 's'},
         {"watchdog", required_argument, NULL, 'w'},
@@ -79,6 +83,11 @@ static int parse_options(int argc, char **argv, struct options *ret)
             break;
         case 's':
             if (self_fence_parse(optarg, &ret->self_fence))
+                break;
+            fputs(usage, stderr);
+            return 2;
+        case 'F':
+            if (log_format_parse(optarg, &ret->log_format))
                 break;
             fputs(usage, stderr);
             return 2;
@@ -294,6 +303,7 @@ int main(int argc, char **argv)
     rc = 1;
     if (o.log == NULL)
         o.log = own = own_log(dir);
+    log_set_format(o.log_format);
     code = log_open(o.log, o.node, LOG_INFO_);
     if (code != 0) {
         fprintf(stderr, "holdfast-monitor: cannot open the log %s: %s\n", o.log, error_text(code));

@@ -82,6 +82,7 @@ struct monitor_config {
     const char *node_name;
     const char *self_fence; /* none, watchdog or reboot; NULL: none. */
     const char *watchdog;   /* The watchdog's device; NULL: /dev/watchdog. */
+    const char *log_format; /* text, json or journal; NULL: text. */
 };
 
 /* An order to bring a resource online. Everything is copied. */

@@ -46,7 +46,7 @@ enum link_state {
 
 struct monitor {
     uv_loop_t *loop;
-    char *dir, *program, *node_name, *self_fence, *watchdog;
+    char *dir, *program, *node_name, *self_fence, *watchdog, *log_format;
     struct address address;
     struct monitor_callbacks callbacks;
     void *data;
@@ -86,6 +86,7 @@ static void monitor_unref(struct monitor *m)
     free(m->node_name);
     free(m->self_fence);
     free(m->watchdog);
+    free(m->log_format);
     free(m->program);
     free(m->dir);
     free(m);
@@ -330,16 +331,11 @@ static void monitor_on_spawn_ended(uv_process_t *process, int64_t status, int si
 
 static int spawn_process(struct monitor *m, int log_fd)
 {
-    char *const args[] = {m->program,
-                          (char[]){"--dir"},
-                          m->dir,
-                          (char[]){"--node"},
-                          m->node_name,
-                          (char[]){"--detach"},
-                          (char[]){"--self-fence"},
-                          m->self_fence,
-                          (char[]){"--watchdog"},
-                          m->watchdog,
+    char *const args[] = {m->program, (char[]){"--dir"}, m->dir, (char[]){"--node"}, m->node_name,
+                          (char[]){"--detach"}, (char[]){"--self-fence"}, m->self_fence,
+                          (char[]){"--watchdog"}, m->watchdog,
+                          /* Monitors of the first release do not know this option. */
+                          m->log_format != NULL ? (char[]){"--log-format"} : NULL, m->log_format,
                           NULL};
     uv_stdio_container_t stdio[] = {
         {.flags = UV_IGNORE},
@@ -540,6 +536,7 @@ uint32_t monitor_open(uv_loop_t *loop, const struct monitor_config *config,
     m->program = xstrdup(config->program);
     m->node_name = xstrdup(config->node_name);
     m->self_fence = xstrdup(config->self_fence != NULL ? config->self_fence : "none");
+    m->log_format = xstrdup(config->log_format);
     m->watchdog = xstrdup(config->watchdog != NULL ? config->watchdog : "/dev/watchdog");
     m->callbacks = *callbacks;
     m->data = data;

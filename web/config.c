@@ -56,6 +56,11 @@ static const char *set_role(const char *value, void *field)
     return role_parse(value, field) ? NULL : "none, read, operate or full";
 }
 
+static const char *set_log_format(const char *value, void *field)
+{
+    return log_format_parse(value, field) ? NULL : LOG_FORMAT_NAMES;
+}
+
 #define FIELD(name) offsetof(struct web_config, name)
 static const struct key {
     const char *section, *name;
@@ -65,6 +70,7 @@ static const struct key {
 } keys[] = {
     {"node", "name", set_text, FIELD(node), NULL},
     {"node", "socket", set_path, FIELD(socket), "/run/holdfast/api.sock"},
+    {"node", "log_format", set_log_format, FIELD(log_format), "text"},
     {"web", "data", set_path, FIELD(data), "/var/lib/holdfast-web"},
     {"web", "listen", set_listen, FIELD(listen), "127.0.0.1"},
     {"web", "plain", set_plain, FIELD(plain), NULL},

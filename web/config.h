@@ -5,6 +5,7 @@
 
 #include <stdio.h>
 
+#include "base/log.h"
 #include "net/address.h"
 #include "web/login/login.h"
 
@@ -12,12 +13,13 @@ enum { WEB_PORT = 7443 };
 
 /* All texts are owned. */
 struct web_config {
-    char *node;            /* [node] name. */
-    char *socket;          /* [node] socket. */
-    char *data;            /* The folder of holdfast-web itself. */
-    struct address listen; /* For HTTPS. */
-    struct address plain;  /* For plain HTTP, on loopback; port 0: none. */
-    char *certificate;     /* NULL, as `key` is then: an own certificate, kept in `data`. */
+    char *node;                 /* [node] name. */
+    char *socket;               /* [node] socket. */
+    enum log_format log_format; /* [node] log_format. */
+    char *data;                 /* The folder of holdfast-web itself. */
+    struct address listen;      /* For HTTPS. */
+    struct address plain;       /* For plain HTTP, on loopback; port 0: none. */
+    char *certificate;          /* NULL, as `key` is then: an own certificate, kept in `data`. */
     char *key;
     char *hosts;              /* More names of this server, between blanks or commas; or NULL. */
     bool client_certificates; /* The TLS handshake asks the caller for a certificate. */

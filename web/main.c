@@ -19,13 +19,14 @@ enum { EXIT_USAGE = 2, SWEEP_MS = 500, STOP_MS = 5000, STOP_LOOK_MS = 10 };
 enum { MAPPED_FROM_BYTES = 128 << 10 };
 
 static const char usage[] =
-    "Usage: holdfast-web [--config FILE] [--check]\n"
+    "Usage: holdfast-web [--config FILE] [--check] [--log-format FORMAT]\n"
     "\n"
     "Serves the console, the REST API and the metrics of this node over HTTPS. The\n"
     "settings are in the section [web] of the configuration file.\n"
     "\n"
     "  --config FILE  the configuration file; default " CONFIG_DEFAULT "\n"
     "  --check        check the settings and the certificate, and end\n"
+    "  --log-format FORMAT  text, json or journal, instead of log_format of the file\n"
     "  --version      print the version\n"
     "  --help         print this text\n"
     "\n"
@@ -144,13 +145,15 @@ static int check(const struct web_config *config, const struct names *names)
     return EXIT_SUCCESS;
 }
 
-static int start(const char *path, bool only_check)
+/* `log_format` is that of the arguments, or NULL. */
+static int start(const char *path, bool only_check, const enum log_format *log_format)
 {
     struct web_config config;
     struct names names;
 
     if (web_config_load(path, stderr, &config) != 0)
         return EXIT_USAGE;
+    log_set_format(log_format != NULL ? *log_format : config.log_format);
     log_open(NULL, config.node, LOG_INFO_);
     names_init(&names, &config);
     int status = only_check ? check(&config, &names) : run(&config, &names);
@@ -165,13 +168,15 @@ int main(int argc, char **argv)
     static const struct option options[] = {
         {"config", required_argument, NULL, 'c'},
         {"check", no_argument, NULL, 'k'},
+        {"log-format", required_argument, NULL, 'F'},
         {"version", no_argument, NULL, 'V'},
         {"help", no_argument, NULL, 'h'},
         {0},
     };
     const char *path = CONFIG_DEFAULT;
     char version[VERSION_BYTES_MAX + 1];
-    bool only_check = false;
+    enum log_format log_format;
+    bool only_check = false, format_given = false;
 
     for (int option; (option = getopt_long(argc, argv, "c:h", options, NULL)) != -1;) {
         switch (option) {
@@ -181,6 +186,12 @@ int main(int argc, char **argv)
         case 'k':
             only_check = true;
             break;
+        case 'F':
+            format_given = log_format_parse(optarg, &log_format);
+            if (format_given)
+                break;
+            fputs("holdfast-web: --log-format is " LOG_FORMAT_NAMES "\n", stderr);
+            return EXIT_USAGE;
         case 'V':
             program_version(version);
             printf("holdfast-web %s\n", version);
@@ -197,5 +208,5 @@ int main(int argc, char **argv)
         fprintf(stderr, "holdfast-web: unknown argument %s\n%s", argv[optind], usage);
         return EXIT_USAGE;
     }
-    return start(path, only_check);
+    return start(path, only_check, format_given ? &log_format : NULL);
 }

@@ -54,11 +54,13 @@ static void unit_enter(struct unit *u, enum monitor_resource_state next, uint32_
                        const char *text)
 {
     enum log_level level = next == MONITOR_FAILED ? LOG_WARN_ : LOG_INFO_;
+    const struct log_about about = {u->group, u->name, u->env->node, u->operation};
 
     assert(unit_next[u->state] & (1u << next));
-    log_write(level, "resource", "%s: %s -> %s, operation %" PRIu64 "%s%s, code %" PRIu32, u->name,
-              monitor_state_name(u->state), monitor_state_name(next), u->operation,
-              text[0] == '\0' ? "" : ": ", text, code);
+    log_write_about(level, "resource", &about,
+                    "%s: %s -> %s, operation %" PRIu64 "%s%s, code %" PRIu32, u->name,
+                    monitor_state_name(u->state), monitor_state_name(next), u->operation,
+                    text[0] == '\0' ? "" : ": ", text, code);
     unit_end_controls(u); /* Only an online resource has any. */
     u->state = next;
     u->code = code;
@@ -302,6 +304,7 @@ static void unit_start(struct unit *u, struct life *life)
     u->forget = false;
     u->ended = false;
     set_text(&u->name, life->context.resource);
+    set_text(&u->group, life->context.group);
     if (why.code != 0 || !u->env->may_start(life, &why, u->env->data)) {
         u->refusal = why.refusal;
         unit_enter(u, MONITOR_FAILED, why.code, why.text);
@@ -474,6 +477,7 @@ static void unit_on_closed(uv_handle_t *handle)
     free(u->end_text);
     free(u->text);
     free(u->name);
+    free(u->group);
     free(u);
 }
 

@@ -13,6 +13,7 @@ struct unit {
     const struct unit_env *env;
     uint64_t id;
     char *name;
+    char *group;        /* As of its last start, for the log; NULL: there was none. */
     uint64_t operation; /* The operation number in its reports. */
     enum monitor_resource_state state;
     uint32_t code;

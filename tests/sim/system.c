@@ -165,21 +165,40 @@ int sim_getpid(void)
 
 /* ---------------------------------------------------------------------- log */
 
-void log_write(enum log_level level, const char *area, const char *format, ...)
+static void log_put(enum log_level level, const char *area, const char *format, va_list args)
+    __attribute__((format(printf, 3, 0)));
+static void log_put(enum log_level level, const char *area, const char *format, va_list args)
 {
     static const char *const levels[] = {"debug", "info", "warn", "ERROR"};
     char text[400];
-    va_list args;
 
     if (sim.trace == 0 && level != LOG_ERROR_)
         return;
-    va_start(args, format);
     vsnprintf(text, sizeof text, format, args);
-    va_end(args);
     if (level == LOG_ERROR_)
         snprintf(sim.current->machine->last_error, sizeof sim.current->machine->last_error,
                  "%.255s", text);
     trace(1, "%s %s %s: %s", sim.current->machine->name, levels[level], area, text);
+}
+
+void log_write(enum log_level level, const char *area, const char *format, ...)
+{
+    va_list args;
+
+    va_start(args, format);
+    log_put(level, area, format, args);
+    va_end(args);
+}
+
+void log_write_about(enum log_level level, const char *area, const struct log_about *about,
+                     const char *format, ...)
+{
+    va_list args;
+
+    (void)about;
+    va_start(args, format);
+    log_put(level, area, format, args);
+    va_end(args);
 }
 
 void log_hold(void) {}
