@@ -508,6 +508,26 @@ uint64_t consensus_snapshots(const struct consensus *c)
     return c->snapshots;
 }
 
+uint64_t consensus_snapshot_bytes(const struct consensus *c)
+{
+    return c->image_bytes;
+}
+
+uint64_t consensus_free_bytes(const struct consensus *c)
+{
+    return snapshot_disk_answers(c) ? room_free(c->dir) : UINT64_MAX;
+}
+
+const struct histogram *consensus_write_times(const struct consensus *c)
+{
+    return guard_write_times(c->guard);
+}
+
+uint64_t consensus_applied_index(struct consensus *c)
+{
+    return raft_last_applied(&c->raft);
+}
+
 uint64_t consensus_state_bytes(const struct consensus *c)
 {
     return c->image_bytes + c->retention.bytes;

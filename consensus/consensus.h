@@ -22,6 +22,7 @@
 #include "base/value.h"
 
 struct consensus;
+struct histogram;
 struct rpc_conn;
 struct rpc_request;
 struct tls_key;
@@ -209,6 +210,14 @@ uint64_t consensus_probe_ms(struct consensus *c);
 /* Return whether this node's disk has no room for another segment of the log: room.h. */
 bool consensus_is_low(struct consensus *c);
 uint64_t consensus_snapshots(const struct consensus *c); /* Snapshots taken by this process. */
+/* Get the size of the newest snapshot here; 0: there is none. */
+uint64_t consensus_snapshot_bytes(const struct consensus *c);
+/* Get the room on the disk of the log; UINT64_MAX if it is not known, or if the disk hangs. */
+uint64_t consensus_free_bytes(const struct consensus *c);
+/* Get how long this process's writes to the log took, in microseconds. Borrowed. */
+const struct histogram *consensus_write_times(const struct consensus *c);
+/* Get the index in raft's log of the last entry that raft has handed over to be applied. */
+uint64_t consensus_applied_index(struct consensus *c);
 
 /* Largest state that fits into a snapshot. With a larger state, no snapshot could ever replace old
  * entries of the log, and a node that lacks these entries could never catch up. */

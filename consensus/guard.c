@@ -120,6 +120,11 @@ static void guard_io_close(struct raft_io *io, raft_io_close_cb cb)
     g->original.close(io, on_closed);
 }
 
+/* From a disk with a cache that survives a loss of power to one that costs a lease. */
+static const struct histogram_scale write_scale = {{250, 500, 1000, 2500, 5000, 10000, 25000, 50000,
+                                                    100000, 250000, 500000, 1000000, 2500000,
+                                                    10000000}};
+
 struct guard *guard_open(struct raft_io *io, struct acked *acked, guard_fatal fatal, void *data)
 {
     struct guard *g = xcalloc(1, sizeof *g);
@@ -130,6 +135,7 @@ struct guard *guard_open(struct raft_io *io, struct acked *acked, guard_fatal fa
     g->fatal = fatal;
     g->data = data;
     g->writing_tail = &g->writing;
+    g->write_times.scale = &write_scale;
     g->gets_tail = &g->gets;
     g->delayed_tail = &g->delayed;
     cut_init(&g->cut);

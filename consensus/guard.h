@@ -158,6 +158,7 @@
 #include "consensus/acked.h"
 
 struct guard;
+struct histogram;
 
 /* Ends the process: see consensus_callbacks.fatal. */
 typedef void (*guard_fatal)(const char *message, void *data) __attribute__((noreturn));
@@ -217,6 +218,9 @@ uint64_t guard_writing_ms(const struct guard *g);
 /* Get how long appends have been under way without any of them finishing. A slow disk finishes some
  * appends; a disk that hangs finishes none. */
 uint64_t guard_stalled_ms(const struct guard *g);
+
+/* Get how long the finished appends took, each until it was on the disk. Borrowed. */
+const struct histogram *guard_write_times(const struct guard *g);
 
 /* Get when entry `index` came to this node's log, as its own proposal or in a leader's message, on
  * clock_boot_ms(). 0: not known, since it was long ago or before this process. */

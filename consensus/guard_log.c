@@ -24,7 +24,7 @@ struct guarded_append {
     struct raft_io_append *user;
     raft_io_append_cb cb;
     struct guard *guard;
-    uint64_t began_ms;
+    uint64_t began_ms, began_ns;
     uint64_t last; /* Raise the mark to this entry once all are written. */
     struct cut_call call;
     const struct raft_entry *entries; /* Borrowed until the write is done; so is their memory. */
@@ -144,6 +144,8 @@ static void append_done(struct raft_io_append *req, int status)
     }
     g->wrote_ms = clock_boot_ms();
     if (status == 0)
+        histogram_add(&g->write_times, (clock_boot_ns() - a->began_ns) / 1000);
+    if (status == 0)
         acked_raise(g->acked, a->last);
     else if (status != RAFT_CANCELED)
         guard_die(g, "writing log entries", status);
@@ -210,6 +212,7 @@ int guard_append(struct raft_io *io, struct raft_io_append *req, const struct ra
     a->cb = cb;
     a->guard = g;
     a->began_ms = clock_boot_ms();
+    a->began_ns = clock_boot_ns();
     a->last = g->next_append + n - 1;
     a->call.go = append_go;
     a->entries = entries;
@@ -235,6 +238,11 @@ uint64_t guard_stalled_ms(const struct guard *g)
 uint64_t guard_writing_ms(const struct guard *g)
 {
     return g->writing == NULL ? 0 : clock_boot_ms() - g->writing->began_ms;
+}
+
+const struct histogram *guard_write_times(const struct guard *g)
+{
+    return &g->write_times;
 }
 
 /* Give each entry memory of its own. Entries read from one segment share its buffer as their batch,

@@ -2,6 +2,7 @@
 #ifndef HOLDFAST_CONSENSUS_GUARD_PRIVATE_H
 #define HOLDFAST_CONSENSUS_GUARD_PRIVATE_H
 
+#include "base/histogram.h"
 #include "consensus/cut.h"
 #include "consensus/forget_leader.h"
 #include "consensus/guard.h"
@@ -54,6 +55,7 @@ struct guard {
     uint64_t wrote_ms;         /* When an append last finished. */
     size_t unlooked;           /* Bytes written since the last check for unclosed segments, */
     size_t unclosed_grew;      /* and since the checks began to find one. */
+    struct histogram write_times;
     bool taking;
     bool expecting;              /* See guard_expect_image(). */
     struct guarded_put *unready; /* Snapshot that waits for its image; NULL: none. */

@@ -168,6 +168,10 @@ void rpc_notify(struct rpc_conn *c, const char *method, const struct bytes *para
 void rpc_reply(struct rpc_request *r, const struct bytes *result);
 /* `message` may be NULL: the reply then has the text of the error table. */
 void rpc_reply_error(struct rpc_request *r, uint32_t code, const char *message);
+/* Have `answered` called with the code of the answer to `r`, 0 for a result, even if the connection
+ * has ended by then. */
+void rpc_request_watch(struct rpc_request *r, void (*answered)(uint32_t code, void *data),
+                       void *data);
 /* Get the connection that `r` came on; NULL once that has ended. */
 struct rpc_conn *rpc_request_conn(const struct rpc_request *r);
 

@@ -44,6 +44,8 @@ struct rpc_request {
     uint64_t id;
     size_t frame_len;
     struct rpc_share *share; /* Counts the request after its connection has ended; or NULL. */
+    void (*answered)(uint32_t code, void *data); /* May be NULL. */
+    void *answered_data;
     struct rpc_request *prev, *next;
 };
 

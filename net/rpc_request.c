@@ -48,15 +48,24 @@ struct rpc_conn *rpc_request_conn(const struct rpc_request *r)
     return r->conn;
 }
 
+void rpc_request_watch(struct rpc_request *r, void (*answered)(uint32_t code, void *data),
+                       void *data)
+{
+    r->answered = answered;
+    r->answered_data = data;
+}
+
 /* Take `r` off its connection and free it. Returns where the rest of the
  * response goes, NULL if nobody is there to get it. */
-static struct bytes *reply_begin(struct rpc_request *r, struct rpc_conn **ret_conn)
+static struct bytes *reply_begin(struct rpc_request *r, uint32_t code, struct rpc_conn **ret_conn)
 {
     struct rpc_conn *c = r->conn;
     struct bytes *out = NULL;
     uint64_t id = r->id;
     struct msgpack_sink m;
 
+    if (r->answered != NULL)
+        r->answered(code, r->answered_data);
     if (c != NULL) {
         DL_DELETE(c->requests, r);
         c->in_flight--;
@@ -99,7 +108,7 @@ void rpc_reply(struct rpc_request *r, const struct bytes *result)
 
     if (refuse_large(r, result))
         return;
-    out = reply_begin(r, &c);
+    out = reply_begin(r, 0, &c);
     if (out == NULL)
         return;
     msgpack_sink_init(&m, out);
@@ -114,7 +123,7 @@ void rpc_reply(struct rpc_request *r, const struct bytes *result)
 void rpc_reply_error(struct rpc_request *r, uint32_t code, const char *message)
 {
     struct rpc_conn *c;
-    struct bytes *out = reply_begin(r, &c);
+    struct bytes *out = reply_begin(r, code, &c);
     struct msgpack_sink m;
 
     if (out == NULL)

@@ -25,6 +25,7 @@ struct keyring;
 struct credential;
 struct founding;
 struct marks;
+struct metrics;
 struct peers;
 struct pulse;
 struct loop_gap;
@@ -48,6 +49,7 @@ struct api_config {
     struct founding *founding;
     struct replica *replica;
     struct loop_gap *gap;
+    struct metrics *metrics;
     const struct aio_room *aio_room;
     struct relay *relay;
     struct pulse *pulse;

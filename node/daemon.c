@@ -103,6 +103,7 @@ static void open_core(struct daemon *d)
     d->log_keeper = log_keeper_open(&d->loop, d->config, d->replica, d->relay);
     pulse.replica = d->replica;
     pulse.relay = d->relay;
+    pulse.metrics = d->metrics;
     d->pulse = pulse_open(&pulse);
     d->exposure = exposure_open(&d->loop, d->replica, d->peers, d->self);
     d->catalog = catalog_open(&d->loop, d->replica, d->relay, d->self);
@@ -182,6 +183,7 @@ static uint32_t open_api(struct daemon *d, char **ret_why)
                                 .lease_ms = d->config->timing.lease_ms,
                                 .file = d->config,
                                 .gap = &d->gap,
+                                .metrics = d->metrics,
                                 .aio_room = &d->aio_room,
                                 .keyring = d->keyring,
                                 .replica = d->replica,
@@ -312,6 +314,7 @@ static void free_all(struct daemon *d)
     replica_free(d->replica);
     keyring_free(d->keyring);
     stop_free(d->stop);
+    metrics_free(d->metrics);
     data_dir_close(d->folder);
 }
 
@@ -377,6 +380,7 @@ void daemon_start(struct daemon *d, struct config *config)
     d->monitor_retry.data = d;
     uv_timer_init(&d->loop, &d->recover_exit);
     keyring_start(d->keyring, &d->loop);
+    d->metrics = metrics_new(d->self);
     open_core(d);
     daemon_recall_lost(d);
     code = open_api(d, &why);

@@ -24,6 +24,7 @@
 #include "node/loop_gap.h"
 #include "node/marks.h"
 #include "node/members.h"
+#include "node/metrics.h"
 #include "node/own_id.h"
 #include "node/peers.h"
 #include "node/pulse.h"
@@ -60,6 +61,7 @@ struct daemon {
     struct marks *marks;
     struct pulse *pulse;
     struct members *members;
+    struct metrics *metrics;
     struct space *space;
     struct log_keeper *log_keeper;
     struct credential credential;

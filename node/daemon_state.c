@@ -142,6 +142,7 @@ static void on_leadership(uint32_t leader, uint64_t term, bool is_self, void *da
     else
         log_info("raft", "term %llu: node %s leads%s", (unsigned long long)term,
                  replica_label(d->replica, leader).text, is_self ? ", that is this node" : "");
+    metrics_on_leadership(d->metrics, leader, term);
     if (is_self)
         recovery_on_lead(&d->recovery, d->relay, d->self);
     pulse_on_leadership(d->pulse); /* Renew the lease before calls are sent. */
@@ -216,6 +217,8 @@ static void on_command(const struct command *cmd, const struct reply *reply, voi
         on_fatal(error_text(code), d);
     keyring_follow(d->keyring, replica_cluster(d->replica));
     pulse_on_command(d->pulse, cmd, reply);
+    /* After the pulse: the command by which this node joins makes the replica live, and counts. */
+    metrics_on_command(d->metrics, replica_cluster(d->replica), replica_is_live(d->replica));
     executor_on_command(d->executor);
     if (d->api != NULL)
         api_on_command(d->api);
@@ -264,6 +267,7 @@ static void on_restored(void *data)
 
     check_level(d);
     keyring_follow(d->keyring, replica_cluster(d->replica));
+    metrics_on_restored(d->metrics, replica_cluster(d->replica));
     pulse_on_restored(d->pulse);
     if (d->api != NULL)
         api_on_restored(d->api);

@@ -15,6 +15,7 @@
 #include "groupmgr/state/level.h"
 #include "net/msgpack.h"
 #include "net/rpc.h"
+#include "node/metrics.h"
 #include "node/peers.h"
 #include "node/pulse_private.h"
 #include "node/relay.h"
@@ -473,6 +474,24 @@ static void heard(struct pulse *p, uint32_t node, uint64_t incarnation, uint64_t
     m->heard_ms = at_ms;
 }
 
+/* Count the margin of a renewal that lasts until `end_ms`. A lease may also lapse without this node
+ * being declared down, as while there is no majority: no event tells of that, so count it here. */
+static void count_renewal(struct pulse *p, uint64_t now, uint64_t end_ms, uint32_t lease_ms)
+{
+    uint64_t ms;
+
+    if (p->config.metrics == NULL || p->lease_end_ms == 0 || end_ms <= now)
+        return;
+    metrics_on_renewal(p->config.metrics, p->lease_end_ms > now ? p->lease_end_ms - now : 0,
+                       lease_ms);
+    if (p->lease_end_ms > now)
+        return;
+    measure(p);
+    enum cause cause = lapse_verdict(&p->lapse, &ms);
+    if (cause != CAUSE_NONE)
+        metrics_on_lapse(p->config.metrics, cause);
+}
+
 void pulse_extend_lease(struct pulse *p, uint64_t sent_ms, uint32_t lease_ms)
 {
     uint64_t end_ms = sent_ms + lease_ms - lease_length_guard_ms(p, lease_ms);
@@ -488,6 +507,7 @@ void pulse_extend_lease(struct pulse *p, uint64_t sent_ms, uint32_t lease_ms)
     if (p->lease_end_ms != 0 && p->lease_end_ms < now + lease_ms / 2)
         log_info("pulse", "lease renewed with %" PRIu64 " ms left",
                  p->lease_end_ms > now ? p->lease_end_ms - now : 0);
+    count_renewal(p, now, end_ms, lease_ms);
     p->lease_end_ms = end_ms;
     look_for_pause(p);
     if (sent_ms > p->noticed_ms)

@@ -38,6 +38,7 @@ struct pulse;
 struct relay;
 struct consensus;
 struct keyring;
+struct metrics;
 struct peers;
 struct replica;
 struct value;
@@ -50,6 +51,7 @@ struct pulse_config {
     struct life_facts place; /* Where this process runs: node/machine_id.h. */
     struct replica *replica;
     struct relay *relay;
+    struct metrics *metrics; /* May be NULL. */
     /* The lease of `incarnation` now lasts until `deadline_ms`. Its renewal was asked for at
      * `asked_ms` (boot time). If this node takes over a former incarnation, this callback may come
      * before joined(). */

@@ -83,6 +83,11 @@ void replica_set_live(struct replica *r)
     r->live = true;
 }
 
+bool replica_is_live(const struct replica *r)
+{
+    return r->live;
+}
+
 /* ---------------------------------------------------------------------- names */
 
 static const char *recalled_name(const struct replica *r, uint32_t id)

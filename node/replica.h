@@ -74,6 +74,7 @@ void replica_recall_name(struct replica *r, uint32_t id, const char *name);
 uint64_t replica_origin(const struct replica *r);
 /* Log transitions from now on. Before this call the log is only being read again. */
 void replica_set_live(struct replica *r);
+bool replica_is_live(const struct replica *r);
 
 /* Append to `out` the command by which every node judges its copy. Returns false if there is
  * nothing to compare yet. */

@@ -8,6 +8,7 @@
 #include "node/api/private.h"
 #include "node/api/rights.h"
 #include "node/api/table.h"
+#include "node/metrics.h"
 
 static bool is_for_clients(const struct method *m)
 {
@@ -97,6 +98,8 @@ void dispatch_request(struct rpc_conn *conn, struct rpc_request *rpc, const char
     struct request r = {data, method_find(method, false), &c->caller, params, rpc};
     struct arena arena = {0};
 
+    /* The caller's own word for an unknown method would let it make any number of counts. */
+    metrics_on_request(r.api->config.metrics, r.method != NULL ? r.method->name : "unknown", rpc);
     if (refuse_if_not_ready(r.api, rpc))
         return;
     if (r.method == NULL || r.method->serve == NULL) {

@@ -15,6 +15,7 @@ void serve_time(const struct request *r);
 void serve_groups(const struct request *r);
 void serve_resources(const struct request *r);
 void serve_digest(const struct request *r); /* digest.c */
+void serve_metrics(const struct request *r); /* metrics.c */
 void serve_past(const struct request *r);   /* past.c */
 void serve_whatif(const struct request *r); /* whatif.c */
 void serve_risk(const struct request *r);   /* risk.c */

@@ -85,6 +85,7 @@ static const struct method methods[] = {
 
     CALL("node.list", READ, READS, ANSWER(nodes)),
     CALL("node.get", READ, READS, ANSWER(node), NAME),
+    CALL("node.metrics", READ, READS, SERVE(metrics), INTEGER("after")),
     CALL("node.pause", FULL, CHANGES, BUILD(NODE_PAUSE, pause), NAME, BOOL("drain"),
          NAMED("target"), FLAGS),
     CALL("node.resume", FULL, CHANGES, BUILD(NODE_RESUME, resume), NAME, FLAGS),

@@ -27,6 +27,7 @@ KINDS = {
     "cluster.secure": Kind.COMMAND,
     "node.list": Kind.READS,
     "node.get": Kind.READS,
+    "node.metrics": Kind.READS,
     "node.pause": Kind.COMMAND,
     "node.resume": Kind.COMMAND,
     "node.evict": Kind.COMMAND,
@@ -137,6 +138,9 @@ class NodeCalls(Family[Read, Changed]):
 
     def get(self, name: str, *, stale: bool | None = None) -> Read:
         return self._read("node.get", {"name": name, "stale": stale})
+
+    def metrics(self, *, after: int | None = None, stale: bool | None = None) -> Read:
+        return self._read("node.metrics", {"after": after, "stale": stale})
 
     def pause(
         self,

@@ -37,6 +37,8 @@ struct call {
 struct rpc_request {
     struct rpc_conn *conn;
     uint64_t id;
+    void (*answered)(uint32_t code, void *data);
+    void *answered_data;
 };
 
 enum frame_kind { FRAME_REQUEST, FRAME_ANSWER, FRAME_NOTIFICATION, FRAME_END };
@@ -143,7 +145,7 @@ static void request(struct rpc_conn *c, const struct frame *f)
     } else {
         c->unanswered++;
         r = sim_malloc(sizeof *r);
-        *r = (struct rpc_request){c, f->id};
+        *r = (struct rpc_request){.conn = c, .id = f->id};
         c->handlers->request(c, r, f->method, v, c->data);
     }
     oracle_on_frame(NULL);
@@ -402,8 +404,17 @@ void rpc_notify(struct rpc_conn *c, const char *method, const struct bytes *para
         frame_send(c, frame_new(FRAME_NOTIFICATION, 0, 0, method, params));
 }
 
+void rpc_request_watch(struct rpc_request *r, void (*answered)(uint32_t code, void *data),
+                       void *data)
+{
+    r->answered = answered;
+    r->answered_data = data;
+}
+
 static void reply(struct rpc_request *r, uint32_t code, const struct bytes *result)
 {
+    if (r->answered != NULL)
+        r->answered(code, r->answered_data);
     r->conn->unanswered--;
     if (!r->conn->closing)
         frame_send(r->conn, frame_new(FRAME_ANSWER, r->id, code, "", result));
