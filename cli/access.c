@@ -17,8 +17,7 @@ static const char *text_key(struct arena *a, const struct value *v)
     return key_id_parse(text, &key) ? arena_printf(a, "%s", key_id_brief(&key).text) : text;
 }
 
-/* "2 min ago, from 10.0.0.7 at n2" */
-static const char *text_last_seen(struct arena *a, const struct value *seen)
+const char *text_last_seen(struct arena *a, const struct value *seen)
 {
     const char *address = text_field(a, seen, "address");
 

@@ -106,6 +106,7 @@ enum option_id {
     OPTION_FOLDER,
     OPTION_LEVEL,
     OPTION_READ,
+    OPTION_OPERATE,
     OPTION_FULL,
     OPTION_INVITATIONS,
     OPTION_CHECK,
@@ -276,6 +277,9 @@ int run_node_set(struct cli *cli);
 int run_node_join(struct cli *cli);
 int run_node_invite(struct cli *cli);
 int run_user_invite(struct cli *cli);
+int run_token_create(struct cli *cli);
+int run_token_list(struct cli *cli);
+int run_token_revoke(struct cli *cli);
 int run_login(struct cli *cli);
 int run_logout(struct cli *cli);
 int run_node_pause(struct cli *cli);

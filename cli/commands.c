@@ -80,6 +80,7 @@ const struct option_spec option_specs[OPTION_COUNT] = {
     [OPTION_HORIZON] = {"horizon", "TIME", "simulate so long: 90, 2h (default 600s)", WORD_NONE,
                         false},
     [OPTION_READ] = {"read", NULL, "may read, not change (the default)", WORD_NONE, false},
+    [OPTION_OPERATE] = {"operate", NULL, "may also start, stop, move and pause", WORD_NONE, false},
     [OPTION_FULL] = {"full", NULL, "may do everything, also run commands as root on all nodes",
                      WORD_NONE, false},
     [OPTION_INVITATIONS] = {"invitations", NULL, "the invitations instead", WORD_NONE, false},
@@ -190,6 +191,10 @@ static const char invite_notes[] =
     "Prints the command for the guest, with a token that is good once and is shown only here.\n"
     "It ends an open invitation for NAME, as `holdfast access revoke NAME` does. A user has one\n"
     "key: an existing user gets a new one, and keeps its level unless an option says otherwise.\n";
+
+static const char token_notes[] =
+    "Prints the token, which is shown only here. It works on every node until it is revoked:\n"
+    "  curl -H \"Authorization: Bearer $TOKEN\" https://n1:7443/api/v1/overview\n";
 
 static const char login_notes[] =
     "TOKEN is from `holdfast user invite NAME`; `-` reads it from standard input. The new key is\n"
@@ -426,6 +431,14 @@ const struct command commands[] = {
     {"access", "revoke", "take back an invitation that was not used", WORD_INVITATION, REST_NONE, 0,
      0, "Give the invited name, or an id from `holdfast access list --invitations`.\n",
      run_access_revoke},
+
+    {"token", "create", "make a token with which a program calls holdfast-web", WORD_NEW_GROUP,
+     REST_NONE, OPTION_BIT(READ) | OPTION_BIT(OPERATE) | OPTION_BIT(FULL), 0, token_notes,
+     run_token_create},
+    {"token", "list", "the tokens for holdfast-web", WORD_NONE, REST_NONE, 0, 0, NULL,
+     run_token_list},
+    {"token", "revoke", "end a token at once", WORD_NEW_GROUP, REST_NONE, 0, 0, NULL,
+     run_token_revoke},
 
     {"whoami", NULL, "as whom the cluster knows this caller, and what it may do", WORD_NONE,
      REST_NONE, 0, 0, NULL, run_whoami},

@@ -185,6 +185,8 @@ void show_group_table(const struct cli *cli, struct arena *a, const struct value
 void show_resource_table(const struct cli *cli, struct arena *a, const struct value *resources);
 /* Print an empty line and the table; nothing if there are no interfaces. */
 void show_interface_table(const struct cli *cli, struct arena *a, const struct value *interfaces);
+/* Get "2 min ago, from 10.0.0.7 at n2" for the `last_seen` of an entry; NULL if `seen` is. */
+const char *text_last_seen(struct arena *a, const struct value *seen);
 /* Warn of the nodes in the field `unanswered`, which could not be asked whom they have seen. */
 void show_unanswered(const struct cli *cli, struct arena *a, const struct value *answer);
 /* Print an event in one line; with --verbose also its command and candidates. */

@@ -4,7 +4,10 @@
  * A cluster is open or secured. In an open cluster, a caller on TCP without a key may do
  * everything, and each local user may read. In a secured cluster, a caller has only what the list
  * of entries grants. In both, a denial wins over every grant, a listed user has its own level, and
- * the key of a node has full access. */
+ * the key of a node has full access.
+ *
+ * A visitor is a caller of holdfast-web. It has the higher of its role and its grants, and a denial
+ * wins. An open cluster adds only that each account may read. */
 #ifndef HOLDFAST_GROUPMGR_ACCESS_H
 #define HOLDFAST_GROUPMGR_ACCESS_H
 
@@ -28,7 +31,8 @@ enum {
     NODE_KEYS_MAX = 2, /* A node has two keys while it changes its key. */
 };
 
-enum access { ACCESS_NONE, ACCESS_READ, ACCESS_FULL };
+/* Each level includes those before it. Only visitors can have ACCESS_OPERATE. */
+enum access { ACCESS_NONE, ACCESS_READ, ACCESS_OPERATE, ACCESS_FULL };
 
 /* Values of the cluster's property JoinSecret: what the founders' secret admits. */
 enum join_secret { JOIN_SECRET_FOUNDING, JOIN_SECRET_ALWAYS };
@@ -42,6 +46,12 @@ enum author_kind {
     AUTHOR_KEY,     /* A caller on TLS, with or without a key. */
     AUTHOR_PLAIN,   /* A caller on TCP without TLS. */
     AUTHOR_GUEST,   /* A caller that has proved an invitation or the founders' secret. */
+    AUTHOR_WEB,     /* The user of holdfast-web, for itself: reads, and writes the registry. */
+    /* Visitors, as holdfast-web has authenticated them. */
+    AUTHOR_ACCOUNT,     /* By the password of an account. */
+    AUTHOR_TOKEN,       /* By a token; `key` is its digest. */
+    AUTHOR_CERTIFICATE, /* By a client certificate. */
+    AUTHOR_ANONYMOUS,   /* Not at all. */
     AUTHOR_KIND_END
 };
 const char *author_kind_name(enum author_kind kind); /* "root", "unix", "key", ... */
@@ -51,12 +61,24 @@ struct author {
     enum author_kind kind;
     uint32_t node;        /* The node that was called. */
     const char *address;  /* From where the caller came; NULL: through the Unix socket. */
-    uint32_t uid;         /* AUTHOR_ROOT, AUTHOR_UNIX. */
-    const uint32_t *gids; /* AUTHOR_UNIX. */
+    uint32_t uid;         /* AUTHOR_ROOT, AUTHOR_UNIX, AUTHOR_WEB, AUTHOR_ACCOUNT. */
+    const uint32_t *gids; /* AUTHOR_UNIX, AUTHOR_ACCOUNT. */
     unsigned gid_count;
-    struct key_id key;   /* AUTHOR_KEY, AUTHOR_GUEST. */
-    const char *subject; /* AUTHOR_KEY: as vouched for by an authority; else NULL. */
+    struct key_id key;   /* AUTHOR_KEY, AUTHOR_GUEST, AUTHOR_TOKEN, AUTHOR_CERTIFICATE. */
+    const char *subject; /* Of `key`, as vouched for by an authority; else NULL. */
+    /* Only of visitors. */
+    const char *account; /* AUTHOR_ACCOUNT: its name. */
+    enum access role;    /* Given by holdfast-web, beside what the list grants. */
+    bool operates;       /* In a command: the call needs only ACCESS_OPERATE. */
 };
+
+static inline bool author_is_visitor(const struct author *who)
+{
+    return who->kind >= AUTHOR_ACCOUNT;
+}
+
+/* Return whether the access of `who` is the same whatever the entries are. */
+bool author_is_above_list(const struct author *who);
 
 /* Get what `who` may do. cluster_apply() asks the same of each command's author, so a call that is
  * on its way when its caller loses the right is refused with ERROR_ACCESS_DENIED. */
@@ -67,8 +89,8 @@ struct author_text {
     char text[256];
 };
 /* Get the name under which `who` is shown and can be granted access: "ops", "uid:1000",
- * "subject:CN=ops". Names that are only shown: "root", "cluster", "node:n1", "anonymous", and the
- * beginning of a key that is not listed. */
+ * "subject:CN=ops", "token:ci". Names that are only shown: "root", "cluster", "node:n1",
+ * "anonymous", "web:alice" (an account), "service:web", and the beginning of an unlisted key. */
 struct author_text author_name(const struct cluster *c, const struct author *who);
 /* Get the sentence, with its remedy, that tells `who` why it lacks `needed`. */
 struct author_text author_refusal(const struct cluster *c, const struct author *who,
@@ -77,8 +99,8 @@ struct author_text author_refusal(const struct cluster *c, const struct author *
 /* ------------------------------------------------------------------ entries */
 
 struct access_entry {
-    char *name;        /* "ops" (a user with a key), "uid:1000", "gid:27", "subject:CN=ops". */
-    struct key_id key; /* Of a user with a key. */
+    char *name;        /* "ops" (a user), "uid:1000", "gid:27", "subject:CN=ops", "token:ci". */
+    struct key_id key; /* Of a user; the digest of a token. */
     enum access granted;
     bool denied;
     char *by; /* The name of the author who made the grant or the invitation; or NULL. */
@@ -92,6 +114,7 @@ enum access_change {
     ACCESS_DENY,
     ACCESS_REMOVE,
     ACCESS_UNDENY,
+    ACCESS_CREATE_TOKEN,
 };
 
 bool cluster_is_secured(const struct cluster *c);

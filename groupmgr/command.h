@@ -315,6 +315,8 @@ struct command {
 
         struct {             /* ACCESS_SET: `name` is that of a struct access_entry. */
             uint32_t change; /* enum access_change. */
+            uint32_t role;   /* ACCESS_CREATE_TOKEN: enum access, */
+            struct key_id digest; /* and the token's digest. */
         } access;
         struct { /* INVITATION_CREATE: `name` is the guest's. INVITATION_REVOKE: only `id`. */
             struct invitation_id id;

@@ -397,6 +397,7 @@ void config_release(struct config *c)
     free(c->log);
     free(c->log_format);
     free(c->monitor);
+    free(c->web_user);
     free(c->cluster);
     free(c->cluster_given);
     free(c->profile);

@@ -45,6 +45,8 @@ struct config {
     char *log;     /* NULL: standard error. */
     char *log_format; /* For log_format_parse(); NULL: text. */
     char *monitor; /* Path of holdfast-monitor; default: beside holdfastd. */
+    char *web_user;   /* Name or number of the user of holdfast-web; NULL: the default. */
+    uint32_t web_uid; /* Set by web_user_find(); 0: there is no such user. */
     struct address listen;
     bool listen_given;
     struct address reached; /* Also listen here if others cannot reach `listen`: own_name.h. */

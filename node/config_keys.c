@@ -321,6 +321,7 @@ static const struct key {
     {"timing", "voter_grace_ms", set_ms, FIELD(voter_grace_ms), false, false},
     {"node", "functional_level", set_level, FIELD(functional_level), false, false},
     {"node", "service_log", set_mib, FIELD(service_log_mib), false, false},
+    {"node", "web_user", set_text, FIELD(web_user), false, false},
     {"fencing", "watchdog", set_path, FIELD(watchdog), false, false},
     {"fencing", "self", set_self_fence, FIELD(self_fence), false, false},
     {"cluster", "secret", set_secret_path, FIELD(secret), false, false},

@@ -21,6 +21,7 @@
 #include "node/daemon_supervisor.h"
 #include "node/farewell.h"
 #include "node/notify.h"
+#include "node/web_user.h"
 #include "resources/run/self.h"
 
 static const char usage[] =
@@ -118,6 +119,7 @@ static int serve(struct config *config, bool foreground, const char *log_format)
         fprintf(stderr, "holdfastd: cannot open the log %s: %s\n", config->log, error_text(code));
         return EXIT_TEMPORARY;
     }
+    web_user_find(config);
     log_apart();
     signal(SIGPIPE, SIG_IGN);
     signal(SIGXFSZ, SIG_IGN);        /* A write beyond the file size limit fails instead. */

@@ -11,9 +11,19 @@
 #include "groupmgr/state/departed.h"
 #include "groupmgr/state/refuse.h"
 
+/* Get the access that the author of `cmd` needs. The node that was called has read off the table of
+ * calls whether a visitor operates; it is trusted in that as in the author itself. */
+static enum access access_needed(const struct command *cmd)
+{
+    if (cmd->by.kind == AUTHOR_WEB && cmd->kind == COMMAND_REGISTRY_WRITE)
+        return ACCESS_READ;
+    return author_is_visitor(&cmd->by) && cmd->by.operates ? ACCESS_OPERATE : ACCESS_FULL;
+}
+
 uint32_t author_check(const struct cluster *c, const struct command *cmd, struct reply *reply)
 {
     const struct author *by = &cmd->by;
+    enum access needed = access_needed(cmd);
 
     if (c->level < ACCESS_LEVEL)
         return command_is_of_access(cmd->kind) ? cluster_level_check(c, cmd, reply) : 0;
@@ -27,8 +37,8 @@ uint32_t author_check(const struct cluster *c, const struct command *cmd, struct
         (cmd->kind == COMMAND_NODE_JOIN || cmd->kind == COMMAND_USER_JOIN ||
          cmd->kind == COMMAND_NODE_KEYS))
         return 0;
-    if (cluster_access(c, by) != ACCESS_FULL)
-        return refuse(reply, ERROR_ACCESS_DENIED, "%s", author_refusal(c, by, ACCESS_FULL).text);
+    if (cluster_access(c, by) < needed)
+        return refuse(reply, ERROR_ACCESS_DENIED, "%s", author_refusal(c, by, needed).text);
     if (c->access.secured && departed_find(c, by->node) != NULL && !access_needs_gone_nodes(c))
         return refuse(reply, ERROR_ACCESS_DENIED, "node %u was evicted: call a member", by->node);
     return 0;
@@ -78,6 +88,9 @@ static uint32_t access_set_check(const struct cluster *c, const struct command *
     const struct access_entry *e = entry_find(c, cmd->name);
     if (e == NULL && (change == ACCESS_REMOVE || change == ACCESS_UNDENY))
         return refuse(reply, ERROR_NOT_FOUND, "the list of access has no entry %s", cmd->name);
+    if (e == NULL && form == ENTRY_TOKEN)
+        return refuse(reply, ERROR_NOT_FOUND, "there is no %s: `holdfast token create` makes one",
+                      cmd->name);
     if (e == NULL && form == ENTRY_USER)
         return refuse(reply, ERROR_NOT_FOUND,
                       "there is no user %s: `holdfast user invite` makes one; a local account is "
@@ -99,8 +112,52 @@ static void undeny(struct cluster *c, struct access_entry *e)
     access_changed(c);
 }
 
+static const char *level_words(enum access level)
+{
+    return level == ACCESS_FULL      ? "has full access"
+           : level == ACCESS_OPERATE ? "may operate"
+                                     : "may read";
+}
+
+static uint32_t token_check(const struct cluster *c, const struct command *cmd, struct reply *reply)
+{
+    uint32_t number, code;
+
+    if (entry_form_of(cmd->name, &number) != ENTRY_TOKEN)
+        return refuse(reply, ERROR_INVALID_NAME,
+                      "the name of a token has 1 to %u bytes, without colon or blank",
+                      (unsigned)USER_NAME_BYTES_MAX);
+    if (cmd->access.role < ACCESS_READ || cmd->access.role > ACCESS_FULL)
+        return refuse(reply, ERROR_INVALID_PARAMETER, "role %u", cmd->access.role);
+    if (entry_find(c, cmd->name) != NULL)
+        return refuse(reply, ERROR_ALREADY_EXISTS,
+                      "%s exists: choose another name, or first `holdfast token revoke` it",
+                      cmd->name);
+    code = key_check(c, &cmd->by, &cmd->access.digest, 0, NULL, reply);
+    return code != 0 ? code : entry_room_check(c, reply);
+}
+
+static uint32_t token_create(struct cluster *c, const struct command *cmd, struct reply *reply)
+{
+    uint32_t code = token_check(c, cmd, reply);
+
+    if (code != 0)
+        return code;
+    struct access_entry *e = entry_insert(c, cmd->name);
+    e->key = cmd->access.digest;
+    e->granted = (enum access)cmd->access.role;
+    entry_set_by(e, author_name(c, &cmd->by).text);
+    access_event(c, CAUSE_ACCESS_CHANGED, "%s is created, and %s", e->name,
+                 level_words(e->granted));
+    access_changed(c);
+    return 0;
+}
+
 uint32_t apply_access_set(struct cluster *c, const struct command *cmd, struct reply *reply)
 {
+    if (cmd->access.change == ACCESS_CREATE_TOKEN)
+        return token_create(c, cmd, reply);
+
     uint32_t change = cmd->access.change, code = access_set_check(c, cmd, reply);
     enum access level = change == ACCESS_GRANT_FULL ? ACCESS_FULL : ACCESS_READ;
 
@@ -126,8 +183,7 @@ uint32_t apply_access_set(struct cluster *c, const struct command *cmd, struct r
     } else {
         if (e->granted == level)
             return 0;
-        access_event(c, CAUSE_ACCESS_CHANGED, "%s %s", e->name,
-                     level == ACCESS_FULL ? "has full access" : "may read");
+        access_event(c, CAUSE_ACCESS_CHANGED, "%s %s", e->name, level_words(level));
         e->granted = level;
         entry_set_by(e, author_name(c, &cmd->by).text);
     }

@@ -56,6 +56,13 @@ enum entry_form entry_form_of(const char *name, uint32_t *ret_number)
         return number_parse(name + 4, ret_number) ? ENTRY_GID : ENTRY_INVALID;
     if (strncmp(name, "subject:", 8) == 0)
         return name[8] != '\0' ? ENTRY_SUBJECT : ENTRY_INVALID;
+    if (strncmp(name, "token:", 6) == 0) {
+        size_t len = strlen(name + 6);
+
+        return len > 0 && len <= USER_NAME_BYTES_MAX && strpbrk(name + 6, ": ") == NULL
+                   ? ENTRY_TOKEN
+                   : ENTRY_INVALID;
+    }
     /* A user must not look like another author in events: see author_name(). */
     if (strpbrk(name, ": ") != NULL || strlen(name) > USER_NAME_BYTES_MAX ||
         name_equal(name, "root") || name_equal(name, "cluster") || name_equal(name, "anonymous"))

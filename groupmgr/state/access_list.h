@@ -17,7 +17,7 @@
 /* The kernel shows this number for each user or group that a container does not map. */
 enum { UNMAPPED_ID = 65534 };
 
-enum entry_form { ENTRY_INVALID, ENTRY_USER, ENTRY_UID, ENTRY_GID, ENTRY_SUBJECT };
+enum entry_form { ENTRY_INVALID, ENTRY_USER, ENTRY_UID, ENTRY_GID, ENTRY_SUBJECT, ENTRY_TOKEN };
 /* Tell what `name` (NULL is fine) names. *ret_number is written for ENTRY_UID and ENTRY_GID. */
 enum entry_form entry_form_of(const char *name, uint32_t *ret_number);
 

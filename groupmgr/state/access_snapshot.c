@@ -179,8 +179,9 @@ static const char *entry_fault(const struct cluster *c, const struct access_entr
     MUST(form != ENTRY_UID || number != 0);
     MUST(number != UNMAPPED_ID || e->granted == ACCESS_NONE);
     MUST(e->denied || e->granted != ACCESS_NONE);
-    MUST((form == ENTRY_USER) == !key_id_is_none(&e->key));
-    MUST(form != ENTRY_USER || entry_with_key(c, &e->key) == e);
+    MUST((form == ENTRY_USER || form == ENTRY_TOKEN) == !key_id_is_none(&e->key));
+    MUST(key_id_is_none(&e->key) || entry_with_key(c, &e->key) == e);
+    MUST(form == ENTRY_TOKEN || e->granted != ACCESS_OPERATE);
     MUST(node_with_key(c, &e->key) == 0);
     return NULL;
 }

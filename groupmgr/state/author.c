@@ -26,6 +26,11 @@ void author_write(struct field_writer *w, const struct author *who)
 {
     uint32_t count = who->kind != AUTHOR_CLUSTER ? items_needed(who) : 0;
 
+    if (author_is_visitor(who)) {
+        field_str(w, "author_account", who->account);
+        field_uint(w, "author_role", (uint64_t)who->role);
+        field_bool(w, "author_operates", who->operates);
+    }
     if (!field_array(w, "author", count))
         return;
     sink_uint(w->s, (uint64_t)who->kind);
@@ -68,6 +73,11 @@ void author_read(struct field_reader *r, struct arena *a, struct author *ret)
         return;
     ret->kind = (enum author_kind)number_take(r, &items[AT_KIND], AUTHOR_KIND_END - 1);
     r->bad |= ret->kind == AUTHOR_CLUSTER;
+    if (author_is_visitor(ret)) {
+        ret->account = read_str(r, "author_account");
+        ret->role = (enum access)read_uint(r, "author_role", ACCESS_FULL);
+        ret->operates = read_bool(r, "author_operates");
+    }
     if (count > AT_NODE)
         ret->node = number_take(r, &items[AT_NODE], UINT32_MAX);
     if (count > AT_UID)
@@ -92,6 +102,7 @@ bool author_is_valid(const struct author *who)
 {
     return (unsigned)who->kind < AUTHOR_KIND_END && who->gid_count <= AUTHOR_GIDS_MAX &&
            (who->address == NULL || who->address[0] == '\0' || name_is_valid(who->address)) &&
+           (who->account == NULL || name_is_valid(who->account)) &&
            (who->subject == NULL || strlen(who->subject) <= AUTHOR_SUBJECT_BYTES_MAX);
 }
 
@@ -104,6 +115,7 @@ struct author author_copy(const struct author *who)
         return (struct author){0};
     copy.address = xstrdup(who->address);
     copy.subject = xstrdup(who->subject);
+    copy.account = xstrdup(who->account);
     copy.gids = size > 0 ? memcpy(xmalloc(size), who->gids, size) : NULL;
     return copy;
 }
@@ -112,5 +124,6 @@ void author_release(struct author *who)
 {
     free((char *)who->address);
     free((char *)who->subject);
+    free((char *)who->account);
     free((uint32_t *)who->gids);
 }

@@ -40,6 +40,30 @@ static bool subject_name(const struct author *who, struct author_text *ret)
            name_is_valid(ret->text);
 }
 
+/* Find the entry for the key of `who`. A token never counts as a user's key, nor a key as a token:
+ * the digests of keys are public, and so are the keys of which they are made. */
+static const struct access_entry *entry_of_key(const struct cluster *c, const struct author *who)
+{
+    const struct access_entry *e = entry_with_key(c, &who->key);
+    uint32_t number;
+
+    if (e == NULL)
+        return NULL;
+    return (entry_form_of(e->name, &number) == ENTRY_TOKEN) == (who->kind == AUTHOR_TOKEN) ? e
+                                                                                           : NULL;
+}
+
+static bool has_uid(const struct author *who)
+{
+    return who->kind == AUTHOR_UNIX || who->kind == AUTHOR_ACCOUNT;
+}
+
+bool author_is_above_list(const struct author *who)
+{
+    return who->kind == AUTHOR_ROOT || who->kind == AUTHOR_WEB ||
+           (who->kind == AUTHOR_ACCOUNT && who->uid == 0);
+}
+
 static void visit_found(const struct access_entry *e, access_visitor visit, void *data)
 {
     if (e != NULL)
@@ -51,14 +75,16 @@ void cluster_each_entry_of(const struct cluster *c, const struct author *who, ac
 {
     struct author_text subject;
 
-    if (c->access.entry_count == 0)
+    if (c->access.entry_count == 0 || author_is_above_list(who))
         return;
-    if (who->kind == AUTHOR_UNIX) {
+    if (has_uid(who)) {
         visit_found(entry_of_number(c, "uid", who->uid), visit, data);
         for (unsigned i = 0; i < who->gid_count; i++)
             visit_found(entry_of_number(c, "gid", who->gids[i]), visit, data);
-    } else if (who->kind == AUTHOR_KEY) {
-        visit_found(entry_with_key(c, &who->key), visit, data);
+    } else if (who->kind == AUTHOR_TOKEN) {
+        visit_found(entry_of_key(c, who), visit, data);
+    } else if (who->kind == AUTHOR_KEY || who->kind == AUTHOR_CERTIFICATE) {
+        visit_found(entry_of_key(c, who), visit, data);
         if (subject_name(who, &subject))
             visit_found(entry_find(c, subject.text), visit, data);
     }
@@ -79,8 +105,10 @@ static struct standing standing_of(const struct cluster *c, const struct author 
     struct standing s = {0};
 
     cluster_each_entry_of(c, who, standing_add, &s);
-    if (who->kind == AUTHOR_UNIX && who->uid == UNMAPPED_ID)
+    if (has_uid(who) && who->uid == UNMAPPED_ID)
         s.granted = ACCESS_NONE;
+    if ((who->kind == AUTHOR_ACCOUNT || who->kind == AUTHOR_ANONYMOUS) && who->role > s.granted)
+        s.granted = who->role;
     return s;
 }
 
@@ -88,6 +116,8 @@ static enum access access_of(const struct cluster *c, const struct author *who, 
 {
     if (who->kind == AUTHOR_CLUSTER || who->kind == AUTHOR_ROOT)
         return ACCESS_FULL;
+    if (who->kind == AUTHOR_WEB)
+        return ACCESS_READ;
     if (who->kind == AUTHOR_KEY && node_with_key(c, &who->key) != 0)
         return ACCESS_FULL;
     struct standing s = standing_of(c, who);
@@ -95,12 +125,12 @@ static enum access access_of(const struct cluster *c, const struct author *who, 
         return ACCESS_NONE;
     if (secured)
         return s.granted;
-    if (who->kind == AUTHOR_UNIX)
+    if (has_uid(who))
         return s.granted > ACCESS_READ ? s.granted : ACCESS_READ;
     /* A listed user has its own level even in an open cluster, so that it can try that out. */
     if (who->kind == AUTHOR_KEY || who->kind == AUTHOR_PLAIN)
         return s.listed ? s.granted : ACCESS_FULL;
-    return ACCESS_NONE;
+    return author_is_visitor(who) ? s.granted : ACCESS_NONE;
 }
 
 enum access cluster_access(const struct cluster *c, const struct author *who)
@@ -123,13 +153,13 @@ static struct author_text whole_characters(struct author_text t)
 
 static struct author_text key_name(const struct cluster *c, const struct author *who)
 {
-    const struct access_entry *user = entry_with_key(c, &who->key);
+    const struct access_entry *user = entry_of_key(c, who);
     const struct node *n = cluster_node(c, node_with_key(c, &who->key));
     struct author_text t;
 
     if (user != NULL)
         snprintf(t.text, sizeof t.text, "%s", user->name);
-    else if (n != NULL)
+    else if (n != NULL && !author_is_visitor(who))
         snprintf(t.text, sizeof t.text, "node:%.250s", n->name);
     else if (!subject_name(who, &t))
         snprintf(t.text, sizeof t.text, "%s",
@@ -145,11 +175,48 @@ struct author_text author_name(const struct cluster *c, const struct author *who
         return (struct author_text){"cluster"};
     if (who->kind == AUTHOR_ROOT && who->uid == 0)
         return (struct author_text){"root"};
-    if (who->kind == AUTHOR_KEY || who->kind == AUTHOR_GUEST)
+    if (who->kind == AUTHOR_WEB)
+        return (struct author_text){"service:web"};
+    if (who->kind == AUTHOR_KEY || who->kind == AUTHOR_GUEST || who->kind == AUTHOR_TOKEN ||
+        who->kind == AUTHOR_CERTIFICATE)
         return key_name(c, who);
+    if (who->kind == AUTHOR_ACCOUNT && who->account != NULL)
+        snprintf(t.text, sizeof t.text, "web:%s", who->account);
     if (who->kind == AUTHOR_ROOT || who->kind == AUTHOR_UNIX)
         snprintf(t.text, sizeof t.text, "uid:%u", who->uid);
-    return t;
+    return whole_characters(t);
+}
+
+/* Word the refusal of a visitor that is not denied, or of holdfast-web itself. */
+static void web_refusal(const struct cluster *c, const struct author *who, enum access needed,
+                        struct author_text *ret)
+{
+    static const char *const has[] = {[ACCESS_NONE] = "has no access",
+                                      [ACCESS_READ] = "may read, not change",
+                                      [ACCESS_OPERATE] = "may operate, and this needs full access",
+                                      [ACCESS_FULL] = "has full access"};
+    static const char *const groups[] = {[ACCESS_NONE] = "reader",
+                                         [ACCESS_READ] = "reader",
+                                         [ACCESS_OPERATE] = "operator",
+                                         [ACCESS_FULL] = "admin"};
+    const char *state = has[cluster_access(c, who)];
+    struct author_text name = author_name(c, who);
+    size_t size = sizeof ret->text;
+
+    if (who->kind == AUTHOR_ACCOUNT)
+        snprintf(ret->text, size,
+                 "%.72s %s. An administrator can allow it: add the account to the group "
+                 "holdfast-%s on this node",
+                 name.text, state, groups[needed]);
+    else if (who->kind == AUTHOR_TOKEN && entry_of_key(c, who) == NULL)
+        snprintf(ret->text, size, "this token is not known, or was revoked: `holdfast token list`");
+    else if (who->kind == AUTHOR_TOKEN)
+        snprintf(ret->text, size, "%.72s %s: `holdfast token create` makes another token",
+                 name.text, state);
+    else if (who->kind == AUTHOR_ANONYMOUS)
+        snprintf(ret->text, size, "a visitor without a login %s: log in", state);
+    else
+        snprintf(ret->text, size, "holdfast-web itself may only read, and write the registry");
 }
 
 struct author_text author_refusal(const struct cluster *c, const struct author *who,
@@ -157,7 +224,7 @@ struct author_text author_refusal(const struct cluster *c, const struct author *
 {
     static const char LOGIN[] =
         "`holdfast user invite NAME` on a node prints the command to log in";
-    const char *level = needed == ACCESS_FULL ? "full" : "read";
+    const char *level = needed > ACCESS_READ ? "full" : "read";
     struct standing s = standing_of(c, who);
     struct author_text name = author_name(c, who), t;
     size_t size = sizeof t.text;
@@ -169,6 +236,8 @@ struct author_text author_refusal(const struct cluster *c, const struct author *
                  "%.64s is denied access. An administrator can lift that: `holdfast access undeny "
                  "%s`",
                  name.text, shell_word(s.denial->name).text);
+    else if (who->kind >= AUTHOR_WEB && who->kind != AUTHOR_CERTIFICATE)
+        web_refusal(c, who, needed, &t);
     else if (who->kind == AUTHOR_UNIX && who->uid == UNMAPPED_ID)
         snprintf(t.text, size,
                  "%.16s stands for every unmapped user, and cannot be granted access: "
@@ -180,7 +249,7 @@ struct author_text author_refusal(const struct cluster *c, const struct author *
                  name.text,
                  cluster_access(c, who) == ACCESS_READ ? "may read, not change" : "has no access",
                  shell_word(name.text).text, level);
-    else if (who->kind == AUTHOR_KEY && !key_id_is_none(&who->key))
+    else if (who->kind != AUTHOR_PLAIN && !key_id_is_none(&who->key))
         snprintf(t.text, size, "this cluster does not list the key %.23s: %s", name.text, LOGIN);
     else
         snprintf(t.text, size, "this cluster is secured, and takes no call without a key: %s",
@@ -191,8 +260,17 @@ struct author_text author_refusal(const struct cluster *c, const struct author *
 const char *author_kind_name(enum author_kind kind)
 {
     static const char *const names[AUTHOR_KIND_END] = {
-        [AUTHOR_CLUSTER] = "cluster", [AUTHOR_ROOT] = "root",   [AUTHOR_UNIX] = "unix",
-        [AUTHOR_KEY] = "key",         [AUTHOR_PLAIN] = "plain", [AUTHOR_GUEST] = "guest",
+        [AUTHOR_CLUSTER] = "cluster",
+        [AUTHOR_ROOT] = "root",
+        [AUTHOR_UNIX] = "unix",
+        [AUTHOR_KEY] = "key",
+        [AUTHOR_PLAIN] = "plain",
+        [AUTHOR_GUEST] = "guest",
+        [AUTHOR_WEB] = "web",
+        [AUTHOR_ACCOUNT] = "password",
+        [AUTHOR_TOKEN] = "token",
+        [AUTHOR_CERTIFICATE] = "certificate",
+        [AUTHOR_ANONYMOUS] = "anonymous",
     };
 
     return (unsigned)kind < AUTHOR_KIND_END ? names[kind] : "?";

@@ -152,7 +152,8 @@ static const struct field *const fields_of[COMMAND_KIND_END] = {
         FIELD("node", fence_result.node), FIELD("incarnation", fence_result.incarnation),
         FIELD("attempt", fence_result.attempt)),
 
-    [COMMAND_ACCESS_SET] = FIELDS(FIELD("flags", access.change)),
+    [COMMAND_ACCESS_SET] = FIELDS(
+        FIELD("flags", access.change), FIELD("role", access.role), FIELD("key", access.digest)),
     [COMMAND_INVITATION_CREATE] = FIELDS(
         FIELD("invitation", invite.id), FIELD("flags", invite.role),
         FIELD("valid_s", invite.valid_s), FIELD("secrets", invite.secrets)),

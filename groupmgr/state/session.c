@@ -90,7 +90,7 @@ bool session_admit(struct cluster *c, const struct command *cmd)
     unsigned max = SESSIONS_MAX + (is_node ? SESSIONS_OF_NODES : 0);
 
     /* Guests and authors without the right leave half of the table to the others. */
-    if (c->level >= ACCESS_LEVEL && cluster_access(c, &cmd->by) != ACCESS_FULL)
+    if (c->level >= ACCESS_LEVEL && cluster_access(c, &cmd->by) < ACCESS_OPERATE)
         max = SESSIONS_MAX / 2;
 
     /* A call that is still being repeated must find its reply. So turn a new client away rather

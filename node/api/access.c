@@ -1,5 +1,5 @@
-/* The calls about the list of access: access.list, access.grant, access.deny, access.undeny and
- * access.remove.
+/* The calls about the list of access: access.list, access.grant, access.deny, access.undeny,
+ * access.remove and token.create.
  *
  *   peer.seen  -> [{name, address, ago_ms}…]: each name of an entry that fits one of that node's
  *                 sightings (seen.h) */
@@ -19,10 +19,23 @@
 
 const char *api_access_name(enum access access)
 {
-    static const char *const names[] = {
-        [ACCESS_NONE] = "none", [ACCESS_READ] = "read", [ACCESS_FULL] = "full"};
+    static const char *const names[] = {[ACCESS_NONE] = "none",
+                                        [ACCESS_READ] = "read",
+                                        [ACCESS_OPERATE] = "operate",
+                                        [ACCESS_FULL] = "full"};
 
     return names[access];
+}
+
+bool api_access_parse(const struct value *name, enum access *ret)
+{
+    for (enum access level = ACCESS_NONE; level <= ACCESS_FULL; level++) {
+        if (value_is_str(name, api_access_name(level))) {
+            *ret = level;
+            return true;
+        }
+    }
+    return false;
 }
 
 /* --------------------------------------------------------------------- changes */
@@ -57,6 +70,30 @@ uint32_t build_access_remove(struct building *b)
 {
     b->cmd.access.change = ACCESS_REMOVE;
     return build_named(b);
+}
+
+uint32_t build_token_create(struct building *b)
+{
+    enum access role = ACCESS_READ;
+    const char *digest = "";
+    uint32_t code = build_named(b);
+
+    if (code != 0)
+        return code;
+    if (param_is_given(b->params, "access") &&
+        (!api_access_parse(value_get(b->params, "access"), &role) || role == ACCESS_NONE)) {
+        snprintf(b->fault, sizeof b->fault, "`access` is read, operate or full");
+        return ERROR_INVALID_PARAMETER;
+    }
+    value_get_str(b->params, "digest", SIZE_MAX, &digest);
+    if (!key_id_parse(digest, &b->cmd.access.digest)) {
+        snprintf(b->fault, sizeof b->fault, "`digest` is sha256: and 64 hexadecimal digits");
+        return ERROR_INVALID_PARAMETER;
+    }
+    b->cmd.name = arena_printf(&b->arena, "token:%s", b->cmd.name);
+    b->cmd.access.change = ACCESS_CREATE_TOKEN;
+    b->cmd.access.role = role;
+    return 0;
 }
 
 /* ------------------------------------------------------- whom this node has seen */
@@ -146,7 +183,7 @@ static void write_entry(const struct access_entry *e, const struct last_seen *se
     bool has_key = !key_id_is_none(&e->key);
     char kind[sizeof "subject"] = "key";
 
-    if (!has_key)
+    if (strchr(e->name, ':') != NULL)
         snprintf(kind, sizeof kind, "%.*s", (int)strcspn(e->name, ":"), e->name);
     sink_map(s, 7);
     sink_kv_str(s, "name", e->name);

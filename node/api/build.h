@@ -61,6 +61,7 @@ uint32_t build_access_grant(struct building *b); /* access.c */
 uint32_t build_access_deny(struct building *b);
 uint32_t build_access_undeny(struct building *b);
 uint32_t build_access_remove(struct building *b);
+uint32_t build_token_create(struct building *b);
 uint32_t build_secure(struct building *b); /* secure.c */
 
 uint32_t build_invitation_create(struct building *b); /* invitation.c */

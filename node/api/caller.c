@@ -10,6 +10,7 @@
 #include "node/api/private.h"
 #include "node/api/rights.h"
 #include "node/api/table.h"
+#include "node/config.h"
 #include "node/replica.h"
 
 enum { DISMISS_MS = 1000, DISMISS_LOOK_MS = 10 };
@@ -23,6 +24,8 @@ void connection_identify(struct connection *c)
     if (rpc_conn_is_local(c->rpc)) {
         who->uid = (uint32_t)rpc_conn_uid(c->rpc);
         who->kind = who->uid == 0 || who->uid == geteuid() ? AUTHOR_ROOT : AUTHOR_UNIX;
+        if (who->kind == AUTHOR_UNIX && who->uid == c->api->config.file->web_uid)
+            who->kind = AUTHOR_WEB;
         if (who->kind == AUTHOR_UNIX)
             who->gid_count = rpc_conn_gids(c->rpc, &who->gids);
         return;
@@ -58,20 +61,32 @@ void api_refuse(const struct request *r, uint32_t code, const char *why)
         rpc_reply_error(r->rpc, code, why);
 }
 
+static void journal_login(struct api *a, const struct author *who)
+{
+    static const char *const levels[] = {[ACCESS_NONE] = "no access",
+                                         [ACCESS_READ] = "read access",
+                                         [ACCESS_OPERATE] = "access to operate",
+                                         [ACCESS_FULL] = "full access"};
+    const char *level = levels[cluster_access(replica_cluster(a->config.replica), who)];
+
+    if (author_is_visitor(who))
+        caller_journal(a, who, JOURNAL_LOGIN, level, "through holdfast-web");
+    else if (!key_id_is_none(&who->key))
+        caller_journal(a, who, JOURNAL_LOGIN, level, key_id_brief(&who->key).text);
+    else if (rights_are_secured(a))
+        caller_journal(a, who, JOURNAL_LOGIN, level, "by uid and groups");
+}
+
 void connection_admit(struct connection *c)
 {
     struct api *a = c->api;
     const struct author *who = &c->caller.author;
 
-    if (who->kind == AUTHOR_ROOT)
+    if (who->kind == AUTHOR_ROOT || who->kind == AUTHOR_WEB)
         return;
     seen_note(&a->seen, who, &c->sighting, clock_boot_ms());
-    if (!c->admitted && (!key_id_is_none(&who->key) || rights_are_secured(a)))
-        caller_journal(
-            a, who, JOURNAL_LOGIN,
-            cluster_access(replica_cluster(a->config.replica), who) == ACCESS_FULL ? "full access"
-                                                                                   : "read access",
-            key_id_is_none(&who->key) ? "by uid and groups" : key_id_brief(&who->key).text);
+    if (!c->admitted)
+        journal_login(a, who);
     c->admitted = true;
 }
 

@@ -6,6 +6,7 @@
 
 #include "base/clock.h"
 #include "base/error.h"
+#include "base/log.h"
 #include "base/memory.h"
 #include "net/msgpack.h"
 #include "node/api/build.h"
@@ -115,6 +116,12 @@ static void submit(struct building *b, const struct request *r)
     } else if (b->cmd.until_ms == 0) {
         b->cmd.again = true;
     }
+    /* Below ACCESS_LEVEL no event names an author, so this line is the only record. */
+    if (author_is_visitor(&r->caller->author) && b->cmd.by.kind == AUTHOR_CLUSTER)
+        log_info("access", "asked: %s from %s: %s %s",
+                 author_name(replica_cluster(b->api->config.replica), &r->caller->author).text,
+                 r->caller->author.address, r->method->name,
+                 b->cmd.name != NULL ? b->cmd.name : "");
     if (!relay_change(b->api->config.relay, &b->cmd, api_timeout(b->params), change_answer, p)) {
         rpc_reply_error(r->rpc, ERROR_INVALID_PARAMETER, "the call is too large");
         free(p->warning);

@@ -24,7 +24,9 @@ struct connection {
     uint64_t last_event;  /* Events up to this number are not sent, or not again. */
     bool with_registry;   /* The follower gets the changes of the registry, */
     uint64_t last_change; /* and has been told of those up to this number. */
-    bool admitted;        /* A call that needs read or full access has been served. */
+    bool admitted;        /* A call that needs access has been served. */
+    uint64_t calls;       /* Requests that have arrived. */
+    struct arena visitor; /* Texts and groups of caller.author, after identity.assume. */
     struct seen_hint sighting;
     struct dismissal dismissal;
     enum rpc_rank rank;  /* The rank that limits.c has asked the gate for. */

@@ -12,7 +12,7 @@
 
 static bool is_for_clients(const struct method *m)
 {
-    return m->right == RIGHT_READ || m->right == RIGHT_FULL;
+    return m->right >= RIGHT_READ && m->right <= RIGHT_DIRECT;
 }
 
 static uint32_t check_params(const struct request *r, char fault[PARAMS_FAULT_BYTES])
@@ -102,6 +102,7 @@ void dispatch_request(struct rpc_conn *conn, struct rpc_request *rpc, const char
     metrics_on_request(r.api->config.metrics, r.method != NULL ? r.method->name : "unknown", rpc);
     if (refuse_if_not_ready(r.api, rpc))
         return;
+    c->calls++;
     if (r.method == NULL || r.method->serve == NULL) {
         refuse_unknown(c, rpc, method);
         return;

@@ -28,6 +28,7 @@ void serve_rekey(const struct request *r);  /* rekey.c */
 void serve_survey(const struct request *r); /* recover.c */
 void serve_recover(const struct request *r);
 void serve_identity(const struct request *r);    /* identity.c */
+void serve_assume(const struct request *r);      /* assume.c */
 void serve_access_list(const struct request *r); /* access.c */
 void serve_secure(const struct request *r);      /* secure.c */
 

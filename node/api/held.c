@@ -21,6 +21,7 @@ static void copy_caller(struct held *h, const struct caller *from)
         (struct caller){.author = from->author, .address = copy_text(&h->arena, from->address)};
     by->address = copy_text(&h->arena, by->address);
     by->subject = copy_text(&h->arena, by->subject);
+    by->account = copy_text(&h->arena, by->account);
     by->gids =
         gid_bytes > 0 ? memcpy(arena_alloc(&h->arena, gid_bytes), by->gids, gid_bytes) : NULL;
 }

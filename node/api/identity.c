@@ -57,6 +57,19 @@ static void write_nodes(const struct cluster *c, struct sink *s)
             write_founder(k, s);
 }
 
+void api_write_caller(const struct api *a, const struct author *who, struct sink *s)
+{
+    const struct cluster *c = replica_cluster(a->config.replica);
+    char fault[PARAMS_FAULT_BYTES];
+    uint32_t code = rights_judge_access(a, who, ACCESS_READ, fault);
+    enum access access = code == 0 ? cluster_access(c, who) : ACCESS_NONE;
+
+    sink_map(s, 3);
+    sink_kv_str(s, "name", author_name(c, who).text);
+    sink_kv_str(s, "kind", author_kind_name(who->kind));
+    sink_kv_str(s, "access", code == ERROR_NOT_READY ? NULL : api_access_name(access));
+}
+
 void serve_identity(const struct request *r)
 {
     const struct api *a = r->api;
@@ -65,7 +78,6 @@ void serve_identity(const struct request *r)
     const struct author *who = &r->caller->author;
     char fault[PARAMS_FAULT_BYTES];
     uint32_t code = rights_judge_access(a, who, ACCESS_READ, fault);
-    enum access access = code == 0 ? cluster_access(c, who) : ACCESS_NONE;
     struct bytes result = BYTES_INIT;
     struct msgpack_sink m;
     struct sink *s = &m.sink;
@@ -77,10 +89,8 @@ void serve_identity(const struct request *r)
     sink_kv_bool(s, "secured", rights_are_secured(a));
     sink_kv_bin(s, "vouchers", vouchers->len > 0 ? vouchers->data : (const void *)"",
                 vouchers->len);
-    sink_kv_map(s, "you", 3);
-    sink_kv_str(s, "name", author_name(c, who).text);
-    sink_kv_str(s, "kind", author_kind_name(who->kind));
-    sink_kv_str(s, "access", code == ERROR_NOT_READY ? NULL : api_access_name(access));
+    sink_str(s, "you");
+    api_write_caller(a, who, s);
     if (code == 0) {
         sink_kv_str(s, "address", config_self(a->config.file)->address);
         sink_kv_uint(s, "index", cluster_access_index(c));

@@ -62,8 +62,10 @@ static enum rpc_rank rank_of(const struct connection *c)
     if (who->kind == AUTHOR_ROOT)
         return RPC_RANK_LOCAL;
     code = rights_judge_access(c->api, who, ACCESS_READ, fault);
+    /* The node's doubt must not cost a client its connection. A visitor does not keep the rank of
+     * root, whose connection it may have been. */
     if (code == ERROR_NOT_READY)
-        return c->rank; /* The node's doubt must not cost a client its connection. */
+        return c->rank == RPC_RANK_LOCAL ? RPC_RANK_CLIENT : c->rank;
     return code == 0 ? RPC_RANK_CLIENT : RPC_RANK_STRANGER;
 }
 
@@ -82,21 +84,23 @@ static struct author_text share_of(const struct connection *c)
     return name;
 }
 
+void limits_rank(struct connection *c)
+{
+    c->rank = rank_of(c);
+    c->is_crowded_out = !rpc_gate_rank(c->rpc, c->rank, share_of(c).text);
+}
+
 static void on_judge(struct rpc_conn *conn, void *data)
 {
     struct connection *c = rpc_conn_user(conn);
-    enum rpc_rank rank;
 
     (void)data;
     if (c == NULL)
         return;
     if (c->caller.author.kind == AUTHOR_CLUSTER)
         connection_identify(c);
-    rank = rank_of(c);
-    if (rank == c->rank && !c->is_crowded_out)
-        return;
-    c->rank = rank;
-    c->is_crowded_out = !rpc_gate_rank(conn, rank, share_of(c).text);
+    if (c->is_crowded_out || rank_of(c) != c->rank)
+        limits_rank(c);
 }
 
 /* ---------------------------------------------------------------- refusals */

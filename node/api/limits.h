@@ -8,6 +8,7 @@
 
 struct api;
 struct connection;
+struct connection;
 struct request;
 struct rpc_request;
 
@@ -27,5 +28,8 @@ bool limits_refuse_follower(const struct request *r);
 
 /* Call `work`, which makes the answer to `r`, in the time of its caller: rpc_gate_defer(). */
 void limits_defer(struct rpc_request *r, void (*work)(void *data), void *data);
+
+/* Give `c` the rank and the share of its caller, also if only the caller's name has changed. */
+void limits_rank(struct connection *c);
 
 #endif

@@ -79,7 +79,11 @@ void caller_journal(struct api *a, const struct author *who, enum journal_kind k
                     const char *what, const char *outcome);
 /* Answer `r` with an error. ERROR_ACCESS_DENIED also goes into the journal. */
 void api_refuse(const struct request *r, uint32_t code, const char *why);
-const char *api_access_name(enum access access); /* access.c: "none", "read", "full". */
+const char *api_access_name(enum access access); /* access.c: "none", "read", "operate", ... */
+/* Read the level that `name`, which may be NULL, names. Returns false if it names none. */
+bool api_access_parse(const struct value *name, enum access *ret);
+/* identity.c: write `{name, kind, access}` of `who`. */
+void api_write_caller(const struct api *a, const struct author *who, struct sink *s);
 
 unsigned api_timeout(const struct value *params);
 /* Get the code to answer with after relay_read() has given `code`. `message` gets an explanation,

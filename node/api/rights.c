@@ -6,6 +6,7 @@
 #include "consensus/consensus.h"
 #include "net/tls_own.h"
 #include "node/api/connection.h"
+#include "node/api/handlers.h"
 #include "node/api/private.h"
 #include "node/keyring.h"
 #include "node/relay.h"
@@ -35,7 +36,18 @@ static bool is_in_doubt(const struct api *a)
 /* Return whether an entry could name `who`. */
 static bool has_identity(const struct author *who)
 {
-    return who->address == NULL || !key_id_is_none(&who->key);
+    return who->address == NULL || !key_id_is_none(&who->key) || author_is_visitor(who);
+}
+
+/* Return whether this node cannot tell what `who` may do. An open cluster's state may be empty
+ * after a start without a majority, and must not call a good token unknown. */
+static bool cannot_tell(const struct api *a, const struct author *who)
+{
+    if (author_is_above_list(who))
+        return false;
+    return is_in_doubt(a) || (who->kind == AUTHOR_TOKEN && consensus_leader(a->consensus) == 0 &&
+                              !relay_has_caught_up(a->config.relay) &&
+                              cluster_access(state_of(a), who) == ACCESS_NONE);
 }
 
 static uint32_t refuse(uint32_t code, const char *why, char fault[PARAMS_FAULT_BYTES])
@@ -49,7 +61,7 @@ uint32_t rights_judge_access(const struct api *a, const struct author *who, enum
 {
     if (who->kind == AUTHOR_ROOT)
         return 0;
-    if (!is_in_doubt(a)) {
+    if (!cannot_tell(a, who)) {
         if (cluster_access(state_of(a), who) >= needed)
             return 0;
         return refuse(ERROR_ACCESS_DENIED, author_refusal(state_of(a), who, needed).text, fault);
@@ -64,7 +76,7 @@ uint32_t rights_judge_access(const struct api *a, const struct author *who, enum
 
 bool rights_may_be_newer(const struct api *a, const struct author *who)
 {
-    if (who->kind == AUTHOR_ROOT || !has_identity(who) || consensus_leader(a->consensus) == 0)
+    if (author_is_above_list(who) || !has_identity(who) || consensus_leader(a->consensus) == 0)
         return false;
     if (is_in_doubt(a))
         return true;
@@ -77,22 +89,27 @@ struct author rights_author(const struct request *r)
     /* Only a committed entry of ACCESS_LEVEL can have put the keyring ahead. */
     bool has_authors = cluster_level(state_of(a)) >= ACCESS_LEVEL || rights_are_secured(a) ||
                        keyring_is_ahead(a->config.keyring, state_of(a));
+    struct author who = has_authors ? r->caller->author : (struct author){0};
 
-    return has_authors ? r->caller->author : (struct author){0};
+    who.operates = author_is_visitor(&who) && r->method->right == RIGHT_OPERATE;
+    return who;
 }
 
-/* Judge a call that needs full access. Scripts and people know the sentence for local users of an
- * open cluster, where the remedy is mostly sudo. */
+/* Judge a call that needs more than reading. Scripts and people know the sentence for local users
+ * of an open cluster, where the remedy is mostly sudo. */
 static uint32_t judge_full(const struct request *r, char fault[PARAMS_FAULT_BYTES])
 {
     const struct author *who = &r->caller->author;
-    uint32_t code = rights_judge_access(r->api, who, ACCESS_FULL, fault);
+    enum access needed = r->method->right == RIGHT_OPERATE ? ACCESS_OPERATE : ACCESS_FULL;
 
+    if (who->kind == AUTHOR_WEB && r->method->command == COMMAND_REGISTRY_WRITE)
+        return 0;
+    uint32_t code = rights_judge_access(r->api, who, needed, fault);
     if (code == ERROR_ACCESS_DENIED && who->kind == AUTHOR_UNIX && !rights_are_secured(r->api) &&
         cluster_access(state_of(r->api), who) == ACCESS_READ)
         snprintf(fault, PARAMS_FAULT_BYTES, "%s needs full access: be root or the daemon's user",
                  r->method->does == CHANGES ? "changing the cluster" : r->method->name);
-    else if (code == ERROR_ACCESS_DENIED && r->method->does != CHANGES)
+    else if (code == ERROR_ACCESS_DENIED && r->method->does != CHANGES && !author_is_visitor(who))
         snprintf(fault, PARAMS_FAULT_BYTES, "%s needs full access: %s", r->method->name,
                  author_refusal(state_of(r->api), who, ACCESS_FULL).text);
     return code;
@@ -104,7 +121,7 @@ static uint32_t judge_stranger(const struct request *r, char fault[PARAMS_FAULT_
     const struct author *who = &r->caller->author;
 
     if (!rights_are_secured(r->api))
-        return who->kind == AUTHOR_UNIX ? judge_full(r, fault) : 0;
+        return who->kind == AUTHOR_UNIX || who->kind == AUTHOR_WEB ? judge_full(r, fault) : 0;
     if (key_id_is_none(&who->key))
         return refuse(
             ERROR_ACCESS_DENIED,
@@ -134,18 +151,37 @@ static uint32_t tell_lapse(const struct request *r, uint32_t code, char fault[PA
     return code;
 }
 
+/* The calls that a visitor may make at all are named, so that a new right is closed to visitors. */
+static bool is_for_visitors(const struct method *m)
+{
+    return m->right == RIGHT_READ || m->right == RIGHT_OPERATE || m->right == RIGHT_FULL ||
+           m->serve == serve_identity;
+}
+
 uint32_t rights_judge(const struct request *r, char fault[PARAMS_FAULT_BYTES])
 {
     const struct caller *c = r->caller;
     const char *why = NULL;
 
+    if (author_is_visitor(&c->author) && !is_for_visitors(r->method))
+        return refuse(ERROR_ACCESS_DENIED,
+                      "no visitor of holdfast-web may make this call, whatever its role: use the "
+                      "command `holdfast` on a node",
+                      fault);
     switch (r->method->right) {
     case RIGHT_NONE:
         break;
     case RIGHT_READ:
         return tell_lapse(r, rights_judge_access(r->api, &c->author, ACCESS_READ, fault), fault);
+    case RIGHT_OPERATE:
     case RIGHT_FULL:
+    case RIGHT_DIRECT:
         return tell_lapse(r, judge_full(r, fault), fault);
+    case RIGHT_WEB:
+        if (c->author.kind != AUTHOR_ROOT && c->author.kind != AUTHOR_WEB)
+            why = "only root, the daemon's user and `[node] web_user` may speak for a visitor, and "
+                  "only through the Unix socket";
+        break;
     case RIGHT_LOCAL:
         if (c->author.kind != AUTHOR_ROOT)
             why = "run this on the machine of a node, as root or as the daemon's user: it works "

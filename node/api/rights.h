@@ -1,9 +1,9 @@
 /* Judges callers by the rights that the table of calls asks for, and ends the connections of
  * callers that lose all access. docs/internals/identity.md has the argument.
  *
- * Invariant: in a cluster that this node knows to be secured, a caller other than root is served
- * only by a state that grants it the right, that has passed a barrier since this daemon started,
- * and that is not older than the keyring. Loop thread. */
+ * Invariant: in a cluster that this node knows to be secured, a caller whose access depends on the
+ * list is served only by a state that grants it the right, that has passed a barrier since this
+ * daemon started, and that is not older than the keyring. Loop thread. */
 #ifndef HOLDFAST_NODE_API_RIGHTS_H
 #define HOLDFAST_NODE_API_RIGHTS_H
 

@@ -28,7 +28,8 @@ static struct sighting *sighting_new(const struct author *who)
     size_t gid_bytes = who->gid_count * sizeof *who->gids;
     size_t host = who->address != NULL ? host_len(who->address) : 0;
     size_t subject = who->subject != NULL ? strlen(who->subject) : 0;
-    struct sighting *s = xcalloc(1, sizeof *s + gid_bytes + host + 1 + subject + 1);
+    size_t account = who->account != NULL ? strlen(who->account) : 0;
+    struct sighting *s = xcalloc(1, sizeof *s + gid_bytes + host + 1 + subject + 1 + account + 1);
     char *rest = (char *)(s + 1);
 
     s->who = *who;
@@ -37,6 +38,8 @@ static struct sighting *sighting_new(const struct author *who)
         s->who.address = memcpy(rest + gid_bytes, who->address, host);
     if (who->subject != NULL)
         s->who.subject = memcpy(rest + gid_bytes + host + 1, who->subject, subject);
+    if (who->account != NULL)
+        s->who.account = memcpy(rest + gid_bytes + host + 1 + subject + 1, who->account, account);
     return s;
 }
 

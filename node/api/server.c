@@ -88,6 +88,7 @@ static void connection_end(struct connection *c)
     if (c->next != NULL)
         c->next->at = c->at;
     follow_end(c);
+    arena_release(&c->visitor);
     free(c->dismissal.why);
     free(c);
 }

@@ -23,8 +23,11 @@ struct view;
 enum right {
     RIGHT_NONE, /* Every caller that can connect. The handler decides what a stranger is told. */
     RIGHT_READ,
+    RIGHT_OPERATE, /* Starts, stops and moves what is defined, and changes no definition. */
     RIGHT_FULL,
-    RIGHT_LOCAL, /* Root and the daemon's user, on the Unix socket. */
+    RIGHT_DIRECT, /* Full access, but not as a visitor of holdfast-web. */
+    RIGHT_WEB,    /* The user of holdfast-web, and those of RIGHT_LOCAL. */
+    RIGHT_LOCAL,  /* Root and the daemon's user, on the Unix socket. */
     /* Calls between nodes. In a secured cluster, no access that a user has gives any of them. */
     RIGHT_STRANGER, /* A caller that says which node it is, or wants to be. In an open cluster it
                      * needs full access. In a secured one it needs a key that is no user's, and

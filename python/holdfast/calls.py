@@ -19,11 +19,13 @@ KINDS = {
     "cluster.recover": Kind.ACTS,
     "cluster.digest": Kind.READS,
     "identity.get": Kind.READS,
+    "identity.assume": Kind.READS,
     "access.list": Kind.READS,
     "access.grant": Kind.COMMAND,
     "access.deny": Kind.COMMAND,
     "access.undeny": Kind.COMMAND,
     "access.remove": Kind.COMMAND,
+    "token.create": Kind.COMMAND,
     "cluster.secure": Kind.COMMAND,
     "node.list": Kind.READS,
     "node.get": Kind.READS,
@@ -99,6 +101,31 @@ class IdentityCalls(Family[Read, Changed]):
     def get(self, *, stale: bool | None = None) -> Read:
         return self._read("identity.get", {"stale": stale})
 
+    def assume(
+        self,
+        kind: str,
+        address: str,
+        *,
+        role: str | None = None,
+        name: str | None = None,
+        uid: int | None = None,
+        gids: Sequence[Any] | None = None,
+        key: str | None = None,
+        subject: str | None = None,
+        stale: bool | None = None,
+    ) -> Read:
+        return self._read("identity.assume", {
+            "kind": kind,
+            "address": address,
+            "role": role,
+            "name": name,
+            "uid": uid,
+            "gids": gids,
+            "key": key,
+            "subject": subject,
+            "stale": stale,
+        })
+
     def prove(
         self,
         *,
@@ -130,6 +157,11 @@ class AccessCalls(Family[Read, Changed]):
 
     def remove(self, name: str) -> Changed:
         return self._change("access.remove", {"name": name})
+
+
+class TokenCalls(Family[Read, Changed]):
+    def create(self, name: str, digest: str, *, access: str | None = None) -> Changed:
+        return self._change("token.create", {"name": name, "digest": digest, "access": access})
 
 
 class NodeCalls(Family[Read, Changed]):
@@ -700,6 +732,10 @@ class ClusterCalls(Family[Read, Changed]):
     @property
     def access(self) -> AccessCalls[Read, Changed]:
         return AccessCalls(self._read, self._change)
+
+    @property
+    def token(self) -> TokenCalls[Read, Changed]:
+        return TokenCalls(self._read, self._change)
 
     @property
     def node(self) -> NodeCalls[Read, Changed]:

@@ -107,8 +107,9 @@ def test_a_reader_reads_and_does_nothing_else(s):
 
 
 def test_full_access_gives_no_call_of_root_or_of_nodes(s):
+    for_clients = ("NONE", "READ", "OPERATE", "FULL", "DIRECT")
     with s.tcp("n3", s.admin) as rpc:
-        try_all(s, "n3", rpc, [row for row in table() if row.right not in ("NONE", "READ", "FULL")])
+        try_all(s, "n3", rpc, [row for row in table() if row.right not in for_clients])
         assert "only root" in refusal(rpc, "cluster.secure", off=True).message
         assert rpc.call("group.create", name="by-ada")["code"] == 0
 
