@@ -49,9 +49,10 @@
 #define SERVE(handler) .serve = HANDLER(serve_##handler)
 #define HEAR(handler) .serve = HANDLER(hear_##handler)
 
-#define CALL(name, right, does, handler, ...)             \
-    {                                                     \
-        name, RIGHT_##right, does, {__VA_ARGS__}, handler \
+/* A row with too many parameters overwrites the mark of their end, which does not compile. */
+#define CALL(name, right, does, handler, ...)                                              \
+    {                                                                                      \
+        name, RIGHT_##right, does, {__VA_ARGS__ __VA_OPT__(, )[PARAMS_MAX] = {0}}, handler \
     }
 
 const struct param common_params[] = {

@@ -55,7 +55,7 @@ struct param {
     enum { OPTIONAL, REQUIRED, UNUSED } need;
 };
 
-enum { PARAMS_MAX = 16 };
+enum { PARAMS_MAX = 20 };
 
 struct method {
     const char *name;
