@@ -100,7 +100,7 @@ $(BUILD)/holdfast-monitor: $(BUILD)/resources/main.o $(RESOURCES) $(PLAINNET) $(
 $(BUILD)/holdfast: $(BUILD)/cli/main.o $(CLI) $(PROPERTIES) $(CLIENTNET) $(BASE)
 	@$(if $(V),,echo "  LINK  $@")
 	$(Q)$(CC) $(LDFLAGS) -o $@ $^ -ljansson $(LIBS_CLIENT) $(LIBS_TLS) $(LIBS_BASE)
-$(BUILD)/holdfast-web: $(BUILD)/web/main.o $(WEB) $(CLIENTNET) $(BASE)
+$(BUILD)/holdfast-web: $(BUILD)/web/main.o $(WEB) $(CALLS) $(DEFINITION) $(PROPERTIES) $(CLIENTNET) $(BASE)
 	@$(if $(V),,echo "  LINK  $@")
 	$(Q)$(CC) $(LDFLAGS) -o $@ $^ $(LIBS_WEB) $(LIBS_CLIENT) $(LIBS_TLS) $(LIBS_BASE)
 # The files of the page, as a table in C. The folder itself is listed, so that a removal counts.
@@ -204,7 +204,7 @@ $(BUILD)/tests/unit-node: $(call tests_of,node) $(NODE) $(CONSENSUS) $(RESOURCES
 $(BUILD)/tests/unit-cli: $(call tests_of,cli) $(CLI) $(PROPERTIES) $(CLIENTNET) $(BASE)
 	@$(if $(V),,echo "  LINK  $@")
 	$(Q)$(CC) $(LDFLAGS) -o $@ $^ -lcriterion -ljansson $(LIBS_CLIENT) $(LIBS_TLS) $(LIBS_BASE)
-$(BUILD)/tests/unit-web: $(call tests_of,web) $(WEB) $(CLIENTNET) $(BASE)
+$(BUILD)/tests/unit-web: $(call tests_of,web) $(WEB) $(CALLS) $(DEFINITION) $(PROPERTIES) $(CLIENTNET) $(BASE)
 	@$(if $(V),,echo "  LINK  $@")
 	$(Q)$(CC) $(LDFLAGS) -o $@ $^ -lcriterion $(LIBS_WEB) $(LIBS_CLIENT) $(LIBS_TLS) $(LIBS_BASE)
 $(BUILD)/tests/unit-clusapi: $(call tests_of,clusapi) $(CLUSAPI) $(CLIENTNET) $(BASE)

@@ -42,6 +42,14 @@ void tree_put(struct arena *a, struct value *map, const char *key, struct value 
     map->pairs = pairs;
 }
 
+struct value tree_map_of(struct arena *a, const char *key, struct value value)
+{
+    struct value map = TREE_MAP;
+
+    tree_put(a, &map, key, value);
+    return map;
+}
+
 void tree_append(struct arena *a, struct value *array, struct value item)
 {
     struct value *items = tree_grow(a, array->items, array->len, sizeof *items);

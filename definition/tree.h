@@ -11,6 +11,8 @@
 struct value tree_text(const char *text); /* NULL gives nil. */
 struct value tree_number(int64_t number);
 struct value tree_bool(bool b);
+/* Get a map of one pair, for tree_put(). */
+struct value tree_map_of(struct arena *a, const char *key, struct value value);
 
 /* Add to a map or array that only these functions have filled. */
 void tree_put(struct arena *a, struct value *map, const char *key, struct value value);

@@ -4,12 +4,15 @@
 #include "web/assets.h"
 #include "web/changes.h"
 #include "web/guard.h"
+#include "web/rest/rest.h"
 
 /* The first route that fits counts. */
 static const struct route routes[] = {
     {"/health", ROLE_NONE, changes_handle_health},
     {"/ready", ROLE_NONE, changes_handle_ready},
     {"/api/v1/changes", ROLE_READ, changes_handle_stream},
+    {REST_PREFIX "/openapi.json", ROLE_NONE, rest_handle_openapi},
+    {REST_PREFIX "/", ROLE_READ, rest_handle},
     {"/", ROLE_NONE, assets_handle},
 };
 

@@ -1,0 +1,155 @@
+/* The calls that a request makes to the daemon, all on one connection. */
+#include <time.h>
+
+#include "base/clock.h"
+#include "base/error.h"
+#include "net/msgpack.h"
+#include "web/link.h"
+#include "web/rest/request.h"
+
+enum {
+    SLOW_CALL_MS = 35000, /* The daemon gives a call up after 30 s. */
+    BUSY_PAUSE_MS = 50,
+    BUSY_TRIES = 100,
+    TURNS_MS = 60000, /* How long a plan waits for the operations that its next steps need. */
+};
+
+/* Reads that only look at the state are answered or refused within LINK_READ_MS. */
+static unsigned patience_ms(const struct method *m)
+{
+    static const char *const slow[] = {"whatif.run", "history.get", "fence.test", "type.get",
+                                       "resource.logs"};
+
+    for (size_t i = 0; i < sizeof slow / sizeof slow[0]; i++)
+        if (strcmp(m->name, slow[i]) == 0)
+            return SLOW_CALL_MS;
+    return m->does == READS ? LINK_READ_MS : SLOW_CALL_MS;
+}
+
+static void encode(const struct value *params, bool stale, struct bytes *out)
+{
+    uint32_t count = params != NULL ? params->len : 0;
+    struct msgpack_sink m;
+
+    stale &= value_get(params, "stale") == NULL;
+    msgpack_sink_init(&m, out);
+    sink_map(&m.sink, count + stale);
+    for (uint32_t i = 0; i < count; i++) {
+        sink_value(&m.sink, &params->pairs[i].key);
+        sink_value(&m.sink, &params->pairs[i].value);
+    }
+    if (stale)
+        sink_kv_bool(&m.sink, "stale", true);
+}
+
+uint32_t rest_try(struct rest *r, const char *method, const struct value *params, struct arena *a,
+                  const struct value **ret)
+{
+    const struct method *m = method_find(method, false);
+    struct bytes encoded = BYTES_INIT;
+    const char *message = "";
+    uint32_t code = 0;
+
+    if (r->client == NULL)
+        code = link_open(r->x->web->link, &r->x->visitor, a, &r->client, &message);
+    encode(params, m->does == READS && value_is_true(&r->options, "stale"), &encoded);
+    /* A node rehearses for few callers at once, and a call that it is too busy for has no effect.
+     */
+    for (unsigned tries = 1; r->client != NULL; tries++) {
+        code = client_call(r->client, method, &encoded, patience_ms(m), a, ret, &message);
+        if (code != RPC_S_SERVER_TOO_BUSY || tries == BUSY_TRIES)
+            break;
+        nanosleep(&(struct timespec){.tv_nsec = BUSY_PAUSE_MS * 1000000L}, NULL);
+    }
+    bytes_release(&encoded);
+    if (code != 0)
+        r->message = arena_printf(
+            r->arena, "%s", message != NULL && message[0] != '\0' ? message : error_text(code));
+    return code;
+}
+
+static unsigned status_of(const struct rest *r, uint32_t code)
+{
+    switch (code) {
+    case ERROR_FILE_NOT_FOUND: /* A key of the registry; in a change also a property. */
+    case ERROR_CLUSTER_RESOURCE_TYPE_NOT_FOUND:
+        return r->method->does == READS && strcmp(r->endpoint->verb, "GET") == 0 ? 404 : 400;
+    case ERROR_CLUSTER_NETWORK_NOT_FOUND:
+    case ERROR_CLUSTER_NETINTERFACE_NOT_FOUND:
+        return 404;
+    case ERROR_OBJECT_ALREADY_EXISTS:
+        return r->must_be_new ? 412 : 409;
+    case ERROR_REVISION_MISMATCH:
+        return r->must_exist ? 412 : 409;
+    default:
+        return http_status_of(code);
+    }
+}
+
+void rest_refusal(struct rest *r, uint32_t code)
+{
+    http_problem(r->x, status_of(r, code), code, "%s", r->message);
+}
+
+const struct value *rest_call(struct rest *r, const char *method, const struct value *params)
+{
+    const struct value *answer;
+    uint32_t code = rest_try(r, method, params, r->arena, &answer);
+
+    if (code == 0)
+        return answer;
+    rest_refusal(r, code);
+    return NULL;
+}
+
+struct value rest_named(struct arena *a, const char *name)
+{
+    return tree_map_of(a, "name", tree_text(name));
+}
+
+/* ------------------------------------------------------- definition/remote.h */
+
+static void remote_refuse(struct remote *remote, const char *about, uint32_t code,
+                          const char *cause, const char *remedy)
+{
+    struct rest *r = remote->data;
+
+    r->message = about != NULL ? arena_printf(r->arena, "%s: %s", about, cause) : cause;
+    if (remedy != NULL)
+        r->message = arena_printf(r->arena, "%s (try: %s)", r->message, remedy);
+    rest_refusal(r, code);
+}
+
+static bool remote_call(struct remote *remote, struct remote_call *call, struct arena *a,
+                        const struct value **ret)
+{
+    struct rest *r = remote->data;
+    uint32_t code = rest_try(r, call->method, &call->params, call->changing ? r->arena : a, ret);
+
+    if (code == 0 && call->changing && rest_goes_on(*ret))
+        r->begun = *ret;
+    if (code != 0 && call->tolerates != NULL && call->tolerates(code))
+        call->refused = code;
+    else if (code != 0)
+        remote_refuse(remote, call->about, code, r->message, NULL);
+    return code == 0;
+}
+
+static void remote_warn(struct remote *remote, const char *about, const char *text)
+{
+    struct rest *r = remote->data;
+
+    tree_append(r->arena, &r->warnings, tree_text(arena_printf(r->arena, "%s: %s", about, text)));
+}
+
+struct remote rest_remote(struct rest *r)
+{
+    r->warnings = TREE_ARRAY;
+    return (struct remote){.call = remote_call,
+                           .refuse = remote_refuse,
+                           .warn = remote_warn,
+                           .data = r,
+                           .arena = r->arena,
+                           .deadline_ms = clock_boot_ms() + TURNS_MS,
+                           .stale = value_is_true(&r->options, "stale")};
+}
