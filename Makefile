@@ -473,7 +473,7 @@ $(BUILD)/tests/bench/libraft: $(call bench_objects,libraft.c histogram.c) $(BASE
 	$(Q)$(CC) $(LDFLAGS) -o $@ $^ -lraft -luv $(LIBS_BASE)
 
 $(BUILD)/tests/bench/groupmgr: $(call bench_objects,groupmgr.c) $(GROUPMGR) \
-                               $(call objects,net/msgpack.c net/msgpack_scan.c) $(BASE)
+                               $(call objects,net/msgpack.c net/msgpack_scan.c node/api/forecast.c) $(BASE)
 	@$(if $(V),,echo "  LINK  $@")
 	$(Q)$(CC) $(LDFLAGS) -o $@ $^ -lmsgpackc $(LIBS_BASE)
 

@@ -14,6 +14,7 @@
 #include "base/memory.h"
 #include "groupmgr/groupmgr.h"
 #include "net/msgpack.h"
+#include "node/api/forecast.h"
 
 enum { NODES = 64, GROUPS = 8000, RESOURCES = 5, SAMPLES = 2000, STEP_MS = 1 };
 
@@ -388,6 +389,36 @@ static void measure_loss_of_all(struct bench *b)
     cluster_free(all.cluster);
 }
 
+/* A round of cluster.risk takes this for each node, in another thread. */
+static void measure_forecast(struct bench *b)
+{
+    struct bytes image = BYTES_INIT;
+    struct msgpack_sink sink;
+    struct arena arena = {0};
+    const struct value *tree;
+    struct cluster *copy = NULL;
+    struct forecast forecast;
+
+    msgpack_sink_init(&sink, &image);
+    cluster_write(b->cluster, &sink.sink);
+    if (msgpack_read(image.data, image.len, &arena, &tree) != 0)
+        exit(1);
+    double start = seconds();
+    if (cluster_read(tree, &copy) != 0)
+        exit(1);
+    double read = seconds();
+    forecast_make(copy, 1, &arena, &forecast);
+    tell(b, "forecast of a node's loss: the rehearsal", (seconds() - read) * 1e3, "ms", 0);
+    cluster_free(copy);
+    tell(b, "  with its copy of the state", (seconds() - start) * 1e3, "ms", 0);
+    if (forecast.fates[FATE_MOVES].count != GROUPS / NODES) {
+        fprintf(stderr, "the forecast moves %u groups\n", forecast.fates[FATE_MOVES].count);
+        exit(1);
+    }
+    arena_release(&arena);
+    bytes_release(&image);
+}
+
 static void measure_snapshot(struct bench *b)
 {
     struct bytes image = BYTES_INIT;
@@ -425,6 +456,7 @@ int main(int argc, char **argv)
     }
     measure_load(&b);
     measure_calls(&b);
+    measure_forecast(&b);
     measure_losses(&b);
     measure_loss_of_all(&b);
     measure_drains(&b);
