@@ -30,6 +30,7 @@ struct cli_io {
     bool out_is_terminal;
     bool err_is_terminal;
     bool colour;        /* Colour is allowed; used only on a terminal. */
+    bool ascii;         /* The locale is not UTF-8. */
     unsigned columns;   /* Width of the terminal; 0: unknown. */
     const char *socket; /* $HOLDFAST_SOCKET or NULL. */
 };
@@ -117,6 +118,7 @@ enum option_id {
     OPTION_DWORD,
     OPTION_QWORD,
     OPTION_DELETE,
+    OPTION_ONCE,
     OPTION_COUNT
 };
 #define OPTION_BIT(id) (UINT64_C(1) << OPTION_##id)
@@ -348,6 +350,9 @@ int run_plan(struct cli *cli);
 int run_apply(struct cli *cli);
 int run_events(struct cli *cli);
 int run_why(struct cli *cli);
+/* Print what `why` does, of the `kind` ("group", "node", "resource"; NULL: any) called `name`. */
+int why_tell(struct cli *cli, const char *kind, const char *name);
+int run_watch(struct cli *cli);
 int run_replay(struct cli *cli);
 int run_whatif_node_down(struct cli *cli);
 int run_whatif_pause(struct cli *cli);

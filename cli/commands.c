@@ -97,6 +97,7 @@ const struct option_spec option_specs[OPTION_COUNT] = {
     [OPTION_DELETE] = {"delete", NULL,
                        "also delete the resources that its groups lack, and what is \"absent\"",
                        WORD_NONE, false},
+    [OPTION_ONCE] = {"once", NULL, "print it once, and end", WORD_NONE, false},
     [OPTION_AT] = {"at", "INDEX|TIME", "which moment; see below", WORD_NONE, false},
     [OPTION_NAME] = {"name", "NAME", "of this node (default: the host name)", WORD_NONE, false},
     [OPTION_ADDRESS] = {"address", "HOST:PORT",
@@ -224,6 +225,12 @@ static const char why_notes[] =
 static const char whatif_notes[] =
     "Nothing is changed: the real rules run on a copy of the state, where every start and stop\n"
     "succeeds at once.\n";
+
+static const char watch_notes[] =
+    "Keys: arrows select, Enter tells why, / finds, Esc goes back, PgUp and PgDn scroll, q ends.\n"
+    "Without a terminal, and with --at, the page is printed once. --at takes a time like "
+    "`replay`.\n"
+    "  holdfast watch --at -10m\n";
 
 static const char replay_notes[] =
     "TIME is 2026-01-31T15:04:05.123, with a Z at its end in UTC and otherwise local; 15:04 or\n"
@@ -475,6 +482,9 @@ const struct command commands[] = {
      OPTION_BIT(DELETE), 0, definition_notes, run_plan},
     {"apply", NULL, "make the cluster as a definition says", WORD_FILE, REST_NONE,
      OPTION_BIT(DELETE) | OPTION_BIT(YES) | OPTION_BIT(WAIT), 0, definition_notes, run_apply},
+
+    {"watch", NULL, "the whole cluster at one look, live", WORD_NONE, REST_NONE,
+     OPTION_BIT(ONCE) | OPTION_BIT(AT), 0, watch_notes, run_watch},
 
     {"events", NULL, "what happened, oldest first", WORD_NONE, REST_NONE,
      OPTION_BIT(FOLLOW) | OPTION_BIT(SINCE) | OPTION_BIT(LIMIT) | OPTION_BIT(VERBOSE) |

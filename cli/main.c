@@ -13,6 +13,17 @@ static bool is_set(const char *name)
     return value != NULL && value[0] != '\0';
 }
 
+/* The name of the locale is enough: a terminal speaks UTF-8 even if the locale is not installed on
+ * the machine that one has logged in to. */
+static bool locale_is_utf8(void)
+{
+    const char *name = getenv(is_set("LC_ALL")     ? "LC_ALL"
+                              : is_set("LC_CTYPE") ? "LC_CTYPE"
+                                                   : "LANG");
+
+    return name != NULL && (strcasestr(name, "UTF-8") != NULL || strcasestr(name, "UTF8") != NULL);
+}
+
 static unsigned terminal_columns(void)
 {
     struct winsize size;
@@ -45,6 +56,7 @@ int main(int argc, char *argv[])
         .out_is_terminal = smart && isatty(STDOUT_FILENO),
         .err_is_terminal = smart && isatty(STDERR_FILENO),
         .colour = !is_set("NO_COLOR"),
+        .ascii = !locale_is_utf8(),
         .columns = terminal_columns(),
         .socket = getenv("HOLDFAST_SOCKET"),
     };

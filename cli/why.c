@@ -169,19 +169,15 @@ static int find_subject(struct cli *cli, const char **ret_group, const char **re
     return CLI_DONE;
 }
 
-int run_why(struct cli *cli)
+int why_tell(struct cli *cli, const char *kind, const char *name)
 {
     struct story s = {.cli = cli, .a = &cli->arena, .out = cli->io->out};
-    const char *group, *name;
     struct call call;
-    int status = find_subject(cli, &group, &name);
+    int status;
 
-    if (status != CLI_DONE)
-        return status;
     call_init(&call, "why.get", false);
     call_str(&call, "name", name);
-    if (group != NULL)
-        call_str(&call, "kind", "resource");
+    call_str(&call, "kind", kind);
     if (cli_has(cli, OPTION_STALE))
         call_true(&call, "stale");
     status = cli_call(cli, &call, cli->operand, &cli->arena, &s.answer);
@@ -198,4 +194,12 @@ int run_why(struct cli *cli)
     else
         why_tell_node(&s);
     return CLI_DONE;
+}
+
+int run_why(struct cli *cli)
+{
+    const char *group, *name;
+    int status = find_subject(cli, &group, &name);
+
+    return status != CLI_DONE ? status : why_tell(cli, group != NULL ? "resource" : NULL, name);
 }

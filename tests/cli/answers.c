@@ -236,6 +236,8 @@ static const struct {
     {"cluster.digest",
      "{\"node\":\"n1\",\"position\":61,\"index\":50,\"digest\":"
      "\"00112233aabbccdd\",\"bytes\":\"ffeeddcc00112233\",\"objects\":6040964537479319051}"},
+    {"cluster.overview", "{\"quorum\":true}"},
+    {"cluster.risk", "{\"quorum\":true}"},
     {"cluster.attention", "{\"items\":[]}"},
     {"node.list", NODES},
     {"fence.list", "{\"devices\":[{\"name\":\"ipmi\",\"agent\":\"fence_x\",\"parameters\":"

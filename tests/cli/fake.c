@@ -84,6 +84,19 @@ static void write_json_text(struct sink *s, const char *text)
     json_decref(j);
 }
 
+const struct value *fake_value(struct arena *a, const char *json)
+{
+    struct bytes encoded = BYTES_INIT;
+    struct msgpack_sink m;
+    const struct value *v;
+
+    msgpack_sink_init(&m, &encoded);
+    write_json_text(&m.sink, json);
+    cr_assert_eq(msgpack_read(encoded.data, encoded.len, a, &v), 0);
+    bytes_release(&encoded);
+    return v;
+}
+
 /* ------------------------------------------------------------------ answers */
 
 static unsigned count_seen(const struct fake *f, const char *method)

@@ -46,6 +46,9 @@ void cluster_answers(const struct fake_request *request, struct fake_answer *ans
 /* The same while nothing is under way in the group: for what waits. */
 void cluster_at_rest(const struct fake_request *request, struct fake_answer *answer, void *data);
 
+/* The tree that `json` describes, in `a`. */
+const struct value *fake_value(struct arena *a, const char *json);
+
 /* ---------------------------------------------------------------- running */
 
 struct run {

@@ -96,6 +96,7 @@ static const char *const lines[][8] = {
     {"type", "list"},
     {"type", "show", "process"},
     {"events"},
+    {"watch"},
     {"export"},
 };
 
