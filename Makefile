@@ -353,6 +353,8 @@ INSTALLED  = $(PREFIX)/sbin/holdfastd $(PREFIX)/sbin/holdfast-monitor $(PREFIX)/
     $(addprefix $(PREFIX)/lib/holdfast/drivers/,$(DRIVER_NAMES)) $(dir $(SAMPLE))replicated-postgresql \
     $(addprefix $(FAULTS)/,$(FAULTS_PARTS) faults-shim.so cluster docker-compose.yml) \
     $(addprefix $(PYTHONDIR)/,$(PYTHON_PARTS))
+INSTALLED += $(PREFIX)/sbin/holdfast-web $(MANDIR)/man8/holdfast-web.8 $(UNITDIR)/holdfast-web.service \
+    $(PREFIX)/lib/sysusers.d/holdfast.conf
 # What holdfast-faults works with: tests/faults, and of tests/chaos what is not for this tree only.
 FAULTS       = $(PREFIX)/lib/holdfast
 FAULTS_PARTS = $(patsubst tests/%,%,$(wildcard tests/faults/*.py) \
@@ -362,7 +364,7 @@ to = install -D -m $(1) $(2) $(DESTDIR)$(3)
 .PHONY: manuals
 manuals: $(BUILD)/manuals/holdfast.1
 $(BUILD)/manuals/holdfast.1: scripts/manuals docs/configuration.md docs/when-things-fail.md docs/faults.md \
-                             tests/faults/command.py $(PROGRAMS)
+                             docs/web.md tests/faults/command.py $(PROGRAMS)
 	@scripts/manuals $(BUILD) $(@D)
 
 .PHONY: install-programs install-files install-faults install-python uninstall deb
@@ -375,6 +377,7 @@ install:
 install-programs: build
 	$(call to,755,$(BUILD)/holdfastd,$(PREFIX)/sbin/holdfastd)
 	$(call to,755,$(BUILD)/holdfast-monitor,$(PREFIX)/sbin/holdfast-monitor)
+	$(call to,755,$(BUILD)/holdfast-web,$(PREFIX)/sbin/holdfast-web)
 	$(call to,755,$(BUILD)/holdfast,$(PREFIX)/bin/holdfast)
 	$(foreach name,$(DRIVER_NAMES),$(call to,755,$(BUILD)/drivers/$(name),$(PREFIX)/lib/holdfast/drivers/$(name)) &&) true
 	$(call to,644,$(BUILD)/libclusapi.so,$(LIBDIR)/libclusapi.so.0)
@@ -396,6 +399,9 @@ install-files: install-programs install-faults install-python manuals
 	sed -e 's|@includedir@|$(PREFIX)/include/clusapi|' -e 's|@libdir@|$(LIBDIR)|' \
 	    clusapi/clusapi.pc.in > $(DESTDIR)$(LIBDIR)/pkgconfig/clusapi.pc
 	sed -e 's|@sbindir@|$(PREFIX)/sbin|' scripts/holdfastd.service.in > $(DESTDIR)$(UNITDIR)/holdfastd.service
+	sed -e 's|@sbindir@|$(PREFIX)/sbin|' scripts/holdfast-web.service.in > $(DESTDIR)$(UNITDIR)/holdfast-web.service
+	$(call to,644,packaging/holdfast.sysusers,$(PREFIX)/lib/sysusers.d/holdfast.conf)
+	$(call to,644,$(BUILD)/manuals/holdfast-web.8,$(MANDIR)/man8/holdfast-web.8)
 	$(call to,644,$(BUILD)/manuals/holdfast.1,$(MANDIR)/man1/holdfast.1)
 	$(call to,644,$(BUILD)/manuals/holdfast-faults.1,$(MANDIR)/man1/holdfast-faults.1)
 	$(call to,644,$(BUILD)/manuals/holdfast.conf.5,$(MANDIR)/man5/holdfast.conf.5)

@@ -5,6 +5,7 @@
 #include <signal.h>
 #include <stdlib.h>
 #include <sys/signalfd.h>
+#include <sysexits.h>
 #include <unistd.h>
 
 #include "base/clock.h"
@@ -152,7 +153,7 @@ static int start(const char *path, bool only_check, const enum log_format *log_f
     struct names names;
 
     if (web_config_load(path, stderr, &config) != 0)
-        return EXIT_USAGE;
+        return EX_CONFIG;
     log_set_format(log_format != NULL ? *log_format : config.log_format);
     log_open(NULL, config.node, LOG_INFO_);
     names_init(&names, &config);

@@ -85,7 +85,9 @@ def test_from_installation_to_purge(package: pathlib.Path, later: pathlib.Path) 
         assert owner.path("/var/lib/holdfast/raft").exists() and owner.path(CONFIG).exists()
         owner.run("dpkg", "--purge", "holdfast")
         for gone in ("/var/lib/holdfast", "/etc/holdfast", "/lib/systemd/system/holdfastd.service",
-                     "/etc/systemd/system/multi-user.target.wants/holdfastd.service"):
+                     "/etc/systemd/system/multi-user.target.wants/holdfastd.service",
+                     "/etc/systemd/system/holdfastd.service.wants/holdfast-web.service",
+                     "/var/lib/holdfast-web"):
             assert not owner.path(gone).exists() and not owner.path(gone).is_symlink()
 
 
@@ -100,6 +102,28 @@ def test_an_upgrade_keeps_the_daemon_if_no_new_one_could_start(package: pathlib.
         assert done.returncode == 0 and '"mistyped"' in done.stderr
         n1.run("systemctl", "stop", "holdfastd")
         assert "systemctl status holdfastd" in n1.try_run("holdfast", "cluster", "status").stderr
+
+
+def is_ready(machine: Machine) -> bool:
+    """Says holdfast-web, which must show its own certificate under the machine's name."""
+    return machine.try_run("curl", "--fail", "--noproxy", "*", "--cacert",
+                           "/var/lib/holdfast-web/https.pem", "--connect-to", "::127.0.0.1:",
+                           f"https://{machine.name}:7443/ready").returncode == 0
+
+
+def test_the_console_comes_with_the_node_and_outlives_it(package: pathlib.Path) -> None:
+    with site(1) as (n1,):
+        install(n1, package)
+        n1.run("holdfast", "cluster", "create")
+        wait_for(lambda: is_ready(n1), "holdfast-web was started with the node")
+        pid = n1.run("systemctl", "show", "--value", "--property=MainPID", "holdfast-web").strip()
+        assert n1.run("stat", "--format=%U", f"/proc/{pid}").strip() == "holdfast-web"
+        n1.run("systemctl", "stop", "holdfastd")
+        wait_for(lambda: not is_ready(n1), "it says that the daemon is gone")
+        n1.run("systemctl", "start", "holdfastd")
+        wait_for(lambda: is_ready(n1), "it finds the new socket")
+        n1.run("kill", "-KILL", pid)
+        wait_for(lambda: is_ready(n1), "it is started again")
 
 
 def test_python_finds_the_node_and_the_library_and_leaves_nothing(package: pathlib.Path) -> None:
