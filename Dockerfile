@@ -16,6 +16,7 @@ RUN make -j"$(nproc)" build && make install-programs DESTDIR=/out PREFIX=/usr \
     && strip --strip-debug /out/usr/sbin/* /out/usr/bin/holdfast /out/usr/lib/libclusapi.so.0 \
        /out/usr/lib/holdfast/drivers/* \
     && install -D scripts/docker-entrypoint /out/usr/lib/holdfast/entrypoint \
+    && install -D scripts/docker-web /out/usr/lib/holdfast/web \
     && install -D scripts/docker-health /out/usr/lib/holdfast/health
 # libraft may come from another suite than the rest: the runtime stage takes the
 # version that was built with, from the same lists.
@@ -29,7 +30,7 @@ COPY --from=build /etc/apt/sources.list.d /etc/apt/sources.list.d
 COPY --from=build /libraft-version /usr/share/holdfast/libraft-version
 RUN apt-get update \
     && DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends \
-       libuv1 libmsgpackc2 libinih1 libjansson4 libgnutls30 zlib1g tini \
+       libuv1 libmsgpackc2 libinih1 libjansson4 libgnutls30 libmicrohttpd12 zlib1g tini \
        $(cat /usr/share/holdfast/libraft-version) python3 \
     && rm -rf /var/lib/apt/lists/* /var/cache/apt/* /var/log/apt /var/log/dpkg.log
 COPY --from=build /out /
@@ -46,12 +47,12 @@ RUN groupadd --gid 7400 holdfast \
     && useradd --uid 7400 --gid 7400 --home-dir /var/lib/holdfast --shell /usr/sbin/nologin holdfast \
     && install -d -o holdfast -g holdfast -m 1777 /var/lib/holdfast \
     && install -d -o holdfast -g holdfast -m 1777 /run/holdfast \
-    && holdfastd --version && test -x /usr/sbin/holdfast-monitor \
+    && holdfastd --version && holdfast-web --version && test -x /usr/sbin/holdfast-monitor \
     && case "$(holdfast --version)" in "holdfast $VERSION"*) ;; *) holdfast --version; exit 1 ;; esac \
     && ! ldd /usr/sbin/holdfastd /usr/sbin/holdfast-monitor /usr/bin/holdfast /usr/lib/libclusapi.so.0 \
        | grep 'not found'
 VOLUME /var/lib/holdfast
-EXPOSE 7400
+EXPOSE 7400 7443
 # tini is PID 1: it passes SIGTERM on and reaps what outlives its parent, as a
 # monitor does that outlived its daemon. The entrypoint gives root up.
 ENTRYPOINT ["/usr/bin/tini", "-s", "--", "/usr/lib/holdfast/entrypoint"]

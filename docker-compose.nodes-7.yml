@@ -18,7 +18,10 @@ services:
       <<: *environment
       HOLDFAST_NODE: n6
       HOLDFAST_CLIENT_ADDRESS: ${HOLDFAST_PUBLISH:-127.0.0.1}:${HOLDFAST_PORT_N6:-7406}
-    ports: ["${HOLDFAST_PUBLISH:-127.0.0.1}:${HOLDFAST_PORT_N6:-7406}:7400"]
+      HOLDFAST_WEB_ADDRESS: ${HOLDFAST_WEB_PUBLISH:-127.0.0.1}:${HOLDFAST_WEB_PORT_N6:-8406}
+    ports:
+      - "${HOLDFAST_PUBLISH:-127.0.0.1}:${HOLDFAST_PORT_N6:-7406}:7400"
+      - "${HOLDFAST_WEB_PUBLISH:-127.0.0.1}:${HOLDFAST_WEB_PORT_N6:-8406}:7443"
     volumes: ["n6:/var/lib/holdfast"]
   n7:
     extends: {file: docker-compose.yml, service: witness}
@@ -29,7 +32,10 @@ services:
       <<: *environment
       HOLDFAST_NODE: n7
       HOLDFAST_CLIENT_ADDRESS: ${HOLDFAST_PUBLISH:-127.0.0.1}:${HOLDFAST_PORT_N7:-7407}
-    ports: ["${HOLDFAST_PUBLISH:-127.0.0.1}:${HOLDFAST_PORT_N7:-7407}:7400"]
+      HOLDFAST_WEB_ADDRESS: ${HOLDFAST_WEB_PUBLISH:-127.0.0.1}:${HOLDFAST_WEB_PORT_N7:-8407}
+    ports:
+      - "${HOLDFAST_PUBLISH:-127.0.0.1}:${HOLDFAST_PORT_N7:-7407}:7400"
+      - "${HOLDFAST_WEB_PUBLISH:-127.0.0.1}:${HOLDFAST_WEB_PORT_N7:-8407}:7443"
     volumes: ["n7:/var/lib/holdfast"]
 
 volumes:

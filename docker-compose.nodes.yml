@@ -22,7 +22,10 @@ services:
       <<: *environment
       HOLDFAST_NODE: n4
       HOLDFAST_CLIENT_ADDRESS: ${HOLDFAST_PUBLISH:-127.0.0.1}:${HOLDFAST_PORT_N4:-7404}
-    ports: ["${HOLDFAST_PUBLISH:-127.0.0.1}:${HOLDFAST_PORT_N4:-7404}:7400"]
+      HOLDFAST_WEB_ADDRESS: ${HOLDFAST_WEB_PUBLISH:-127.0.0.1}:${HOLDFAST_WEB_PORT_N4:-8404}
+    ports:
+      - "${HOLDFAST_PUBLISH:-127.0.0.1}:${HOLDFAST_PORT_N4:-7404}:7400"
+      - "${HOLDFAST_WEB_PUBLISH:-127.0.0.1}:${HOLDFAST_WEB_PORT_N4:-8404}:7443"
     volumes: ["n4:/var/lib/holdfast"]
   n5:
     extends: {file: docker-compose.yml, service: witness}
@@ -33,7 +36,10 @@ services:
       <<: *environment
       HOLDFAST_NODE: n5
       HOLDFAST_CLIENT_ADDRESS: ${HOLDFAST_PUBLISH:-127.0.0.1}:${HOLDFAST_PORT_N5:-7405}
-    ports: ["${HOLDFAST_PUBLISH:-127.0.0.1}:${HOLDFAST_PORT_N5:-7405}:7400"]
+      HOLDFAST_WEB_ADDRESS: ${HOLDFAST_WEB_PUBLISH:-127.0.0.1}:${HOLDFAST_WEB_PORT_N5:-8405}
+    ports:
+      - "${HOLDFAST_PUBLISH:-127.0.0.1}:${HOLDFAST_PORT_N5:-7405}:7400"
+      - "${HOLDFAST_WEB_PUBLISH:-127.0.0.1}:${HOLDFAST_WEB_PORT_N5:-8405}:7443"
     volumes: ["n5:/var/lib/holdfast"]
 volumes:
   n4: {name: "${HOLDFAST_PREFIX:-holdfast}-n4"}

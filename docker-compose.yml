@@ -9,6 +9,8 @@
 # A new cluster is secured. Its founders' secret is made in the volume `secret`, or is the file
 # HOLDFAST_SECRET_FILE. To log in: docker compose exec n1 holdfast user invite me --full
 # With HOLDFAST_OPEN=yes, whoever reaches a published port may change everything.
+#
+# The console is at https://127.0.0.1:8401/. The log of n1 has a link that logs in.
 
 x-node: &node
   image: ${HOLDFAST_IMAGE:-holdfast:latest}
@@ -48,6 +50,8 @@ x-environment: &environment
   HOLDFAST_LISTEN:
   HOLDFAST_OPEN:
   HOLDFAST_USER:
+  HOLDFAST_WEB_HOSTS:
+  HOLDFAST_WEB_LINK:
   HOLDFAST_LEASE_MS:
   HOLDFAST_PULSE_MS:
   HOLDFAST_ELECTION_MS:
@@ -67,7 +71,10 @@ services:
       <<: *environment
       HOLDFAST_NODE: n1
       HOLDFAST_CLIENT_ADDRESS: ${HOLDFAST_PUBLISH:-127.0.0.1}:${HOLDFAST_PORT_N1:-7401}
-    ports: ["${HOLDFAST_PUBLISH:-127.0.0.1}:${HOLDFAST_PORT_N1:-7401}:7400"]
+      HOLDFAST_WEB_ADDRESS: ${HOLDFAST_WEB_PUBLISH:-127.0.0.1}:${HOLDFAST_WEB_PORT_N1:-8401}
+    ports:
+      - "${HOLDFAST_PUBLISH:-127.0.0.1}:${HOLDFAST_PORT_N1:-7401}:7400"
+      - "${HOLDFAST_WEB_PUBLISH:-127.0.0.1}:${HOLDFAST_WEB_PORT_N1:-8401}:7443"
     volumes: ["n1:/var/lib/holdfast", *secret]
   n2:
     <<: *node
@@ -77,7 +84,10 @@ services:
       <<: *environment
       HOLDFAST_NODE: n2
       HOLDFAST_CLIENT_ADDRESS: ${HOLDFAST_PUBLISH:-127.0.0.1}:${HOLDFAST_PORT_N2:-7402}
-    ports: ["${HOLDFAST_PUBLISH:-127.0.0.1}:${HOLDFAST_PORT_N2:-7402}:7400"]
+      HOLDFAST_WEB_ADDRESS: ${HOLDFAST_WEB_PUBLISH:-127.0.0.1}:${HOLDFAST_WEB_PORT_N2:-8402}
+    ports:
+      - "${HOLDFAST_PUBLISH:-127.0.0.1}:${HOLDFAST_PORT_N2:-7402}:7400"
+      - "${HOLDFAST_WEB_PUBLISH:-127.0.0.1}:${HOLDFAST_WEB_PORT_N2:-8402}:7443"
     volumes: ["n2:/var/lib/holdfast", *secret]
   n3:
     <<: *node
@@ -87,7 +97,10 @@ services:
       <<: *environment
       HOLDFAST_NODE: n3
       HOLDFAST_CLIENT_ADDRESS: ${HOLDFAST_PUBLISH:-127.0.0.1}:${HOLDFAST_PORT_N3:-7403}
-    ports: ["${HOLDFAST_PUBLISH:-127.0.0.1}:${HOLDFAST_PORT_N3:-7403}:7400"]
+      HOLDFAST_WEB_ADDRESS: ${HOLDFAST_WEB_PUBLISH:-127.0.0.1}:${HOLDFAST_WEB_PORT_N3:-8403}
+    ports:
+      - "${HOLDFAST_PUBLISH:-127.0.0.1}:${HOLDFAST_PORT_N3:-7403}:7400"
+      - "${HOLDFAST_WEB_PUBLISH:-127.0.0.1}:${HOLDFAST_WEB_PORT_N3:-8403}:7443"
     volumes: ["n3:/var/lib/holdfast", *secret]
   witness:
     <<: *node

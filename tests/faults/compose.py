@@ -108,7 +108,7 @@ def program():
 
 def call(state, directory, *command):
     """With what the cluster's state says. Ports: any that are free."""
-    env = {**os.environ, **{f"HOLDFAST_PORT_N{i}": "0" for i in (1, 2, 3)},
+    env = {**os.environ, **{f"HOLDFAST{web}_PORT_N{i}": "0" for web in ("", "_WEB") for i in (1, 2, 3)},
            "HOLDFAST_PREFIX": state["project"], "HOLDFAST_PROFILE": state["profile"],
            "HOLDFAST_IMAGE": state["image"],
            **({"HOLDFAST_OPEN": "yes"} if state.get("open") else {})}

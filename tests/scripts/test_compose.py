@@ -147,6 +147,14 @@ def test_a_cluster_keeps_its_names_and_ports(engine):
     assert said["HOLDFAST_PREFIX"] == "old"
 
 
+def test_a_console_is_published_a_thousand_above_its_node(engine):
+    said = engine.compose("ps", HOLDFAST_PORT_N2="0", HOLDFAST_WEB_PORT_N3="9443")[1]
+    assert [said[f"HOLDFAST_WEB_PORT_N{i}"] for i in (1, 2, 3)] == ["8401", "0", "9443"]
+    free = int(engine.compose("-p", "two", "ps")[1]["HOLDFAST_WEB_PORT_N1"])
+    there = {"containers": [("x", "other")], "ports": {"other": str(free)}}
+    assert int(engine.compose("-p", "two", "ps", there=there)[1]["HOLDFAST_WEB_PORT_N1"]) > free
+
+
 def test_a_network_that_compose_2_would_refuse_is_made_anew(engine):
     there = {**of(HERE, "holdfast"), "made as": "holdfast-cluster"}
     engine.compose("up", "--no-start", there=there)
