@@ -3,7 +3,8 @@
  * holdfast-web links it as $(CALLS) of the Makefile, in which every handler is NULL.
  *
  * A new call is a new row of table.c, and a handler in handlers.h. A new parameter goes last in its
- * row, since clients may send them by position. `make python` then renews the Python client. */
+ * row, since clients may send them by position. `make python` then renews the Python client. A call
+ * for clients also gets a row in web/rest/endpoints.c. */
 #ifndef HOLDFAST_NODE_API_TABLE_H
 #define HOLDFAST_NODE_API_TABLE_H
 

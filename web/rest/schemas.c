@@ -33,9 +33,10 @@ const struct schema schemas[] = {
      "id:int name:text ~state:Online|Offline|Failed|PartialOnline|Pending "
      "~persistent:Online|Offline ~owner,drained_from,ending_resource:text? "
      "~description,cause:text ~preferred,status:[text] ~properties:map ~resources:[Resource] "
-     "~state_code,status_code,since_ms,token,changed_index,Priority,FailoverThreshold,"
+     "~state_code,status_code,since_ms,token,Priority,FailoverThreshold,"
      "FailoverPeriod,ending_at_ms,failovers,failovers_since_ms,start_at_ms,rescue_at_ms,"
-     "failback_at_ms,cold_start_at_ms:int ~may_still_run,preempted,awaits_owner,recovers:bool "
+     "failback_at_ms,cold_start_at_ms:int ~changed_index,wanted_index:int? "
+     "~may_still_run,preempted,awaits_owner,recovers:bool "
      "~operation,next_operation:Operation? ~failovers_used_up,obstacle:map? ~why:Why? "
      "~placement,nowhere:Placement"},
     {"GroupPage", "A page of groups. `next` is `after` for the next one, and null at the end.",
@@ -49,8 +50,8 @@ const struct schema schemas[] = {
      "id:int name,group:text ~type,state,cause:text ~persistent:Online|Offline|inherited "
      "~owner,text,expression,obstacle:text? ~providers,refused,status,type_missing_on:[text] "
      "~possible:[text]? ~properties,pending_properties:map ~why:Why? ~verdict,recovery:map? "
-     "~state_code,status_code,since_ms,changed_index,code,operation,pid,restarts,"
-     "restarts_since_ms,restart_at_ms,retry_at_ms,ending_at_ms:int "
+     "~state_code,status_code,since_ms,code,operation,pid,restarts,"
+     "restarts_since_ms,restart_at_ms,retry_at_ms,ending_at_ms:int ~changed_index:int? "
      "~locked,waits_turn,maintenance,tells_ready,may_still_run:bool"},
     {"ResourcePage", "A page of resources. `next` is `after` for the next one, or null.",
      "items:[Resource] next:text?"},
@@ -70,7 +71,7 @@ const struct schema schemas[] = {
      "fencing_required,fenceable:bool tls:bool? "
      "certificate_until_ms,lease_ms,lease_next_ms,types,departures_left:int? "
      "keys,status,capacities,types_missing:[text] interfaces:[Interface] why,fencing_why:Why? "
-     "fencing_by:text? loop,lapse:map? properties:map ~changed_index:int"},
+     "fencing_by:text? loop,lapse:map? properties:map ~changed_index:int?"},
     {"Network", "A subnet that nodes are in.",
      "id,prefix_length,state_code,role:int name,address,state:text carries_cluster:bool "
      "properties:map interfaces:[Interface]"},
@@ -99,7 +100,7 @@ const struct schema schemas[] = {
      "quorum,secured:bool copy:Copy nodes:[Node] groups:[Group]"},
     {"Cluster", "The settings of the cluster.",
      "name:text index,level,level_possible:int copy:Copy properties,timing:map "
-     "~changed_index:int"},
+     "~changed_index:int?"},
     {"Explanation", "Why a group, resource or node is as it is.",
      "kind:group|resource|node index,now_ms:int copy:Copy node:Node asked:Author? ~group:Group "
      "~resource:text? ~groups,failures:[map]"},
