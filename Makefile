@@ -290,7 +290,7 @@ test-web:
 	@scripts/deps --tests
 	@$(MAKE) --no-print-directory -j$$(nproc) MODE=release build
 	@HOLDFAST_TEST_LONG=1 HOLDFAST_TEST_MODE=release /usr/bin/python3 -m pytest -q -rfEs \
-	    -p no:cacheprovider tests/web
+	    -p no:cacheprovider tests/web tests/cluster/test_risk.py
 
 # `make lint`: the linters, on what has changed (docs/internals/testing.md).
 .PHONY: lint

@@ -1,6 +1,9 @@
 """cluster.risk: what it foretells is what happens."""
 
 import contextlib
+import os
+import pathlib
+import time
 import uuid
 
 import pytest
@@ -102,3 +105,44 @@ def test_waits_are_told_and_only_a_change_makes_a_new_forecast(c):
         assert (nodes["n3"]["fencing"], nodes["n3"]["text"]) == (
             "by-hand", "nothing moves until you confirm that it is off; then web → n2")
         assert answer["mark"] == "warning"
+
+
+def processor_seconds(pid):
+    """Of the daemon without its loop, which also serves the calls."""
+    ticks = sum(sum(map(int, (task / "stat").read_text().rpartition(")")[2].split()[11:13]))
+                for task in pathlib.Path(f"/proc/{pid}/task").iterdir() if task.name != str(pid))
+    return ticks / os.sysconf("SC_CLK_TCK")
+
+
+@pytest.mark.skipif(not os.environ.get("HOLDFAST_TEST_LONG"), reason="long: make test-web")
+def test_a_page_that_asks_after_each_change_of_a_large_cluster_takes_little():
+    with Cluster(3, lease_ms=20000) as c, contextlib.closing(c.rpc("n1")) as rpc:
+        for first in range(0, 8000, 100):
+            names = [f"g{i}" for i in range(first, first + 100)]
+            for calls in ([("group.create", {"name": g}) for g in names],
+                          [("resource.create", {"name": f"{g}-{i}", "group": g, "type": "dummy"})
+                           for g in names for i in range(2)],
+                          [("group.online", {"name": g}) for g in names]):
+                for method, params in calls:
+                    rpc.send(method, **params)
+                for _ in calls:
+                    rpc.read()
+        c.cli("n1", "wait", "idle")
+        with contextlib.closing(Client(c)) as client:
+            assert sum(n["move_count"] for n in risk(client)[1].values()) == 8000
+
+        began, spent, answers = time.monotonic(), processor_seconds(c.pid("n1")), []
+        while time.monotonic() < began + 20:
+            rpc.call("group.set", name="g0", properties={"Description": str(len(answers))})
+            answers.append(rpc.call("cluster.risk"))
+            time.sleep(0.1)
+        share = (processor_seconds(c.pid("n1")) - spent) / (time.monotonic() - began)
+        print(f"{len(answers)} answers, {len({a['index'] for a in answers})} rounds, {share:.0%}")
+        assert share < 0.25
+        assert any(not a["current"] and "(as of " in a["text"] for a in answers)
+
+        rpc.send("cluster.risk")  # Previews have turns of their own.
+        for _ in range(2):
+            rpc.send("whatif.run", steps=[{"method": "group.offline", "name": "g1"}])
+        assert [rpc.read()[2] for _ in range(3)] == [None] * 3
+        assert not c.lost_leases()
