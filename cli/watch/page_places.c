@@ -78,8 +78,8 @@ static const char *state_text(const struct page *p, struct arena *a, const struc
     return arena_printf(a, "%s for %s", field_text(v, "word"), age);
 }
 
-static void put_place_name(const struct page *p, const struct place *at, const char *where,
-                           unsigned most, struct sheet *s)
+static void put_place_name(const struct page *p, const struct place *at, unsigned most,
+                           struct sheet *s)
 {
     page_put_mark(p, at->node != NULL ? field_mark(at->node) : MARK_CRITICAL, s);
     if (at->node == NULL) {
@@ -90,7 +90,7 @@ static void put_place_name(const struct page *p, const struct place *at, const c
     target.hint =
         arena_printf(s->arena, "%s: %s%s%s", at->name, state_text(p, s->arena, at->node),
                      at->risk != NULL ? ". If it fails now: " : "", field_text(at->risk, "text"));
-    page_put_target(s, where, target, INK_STRONG, at->name, most);
+    page_put_target(s, "at", target, INK_STRONG, at->name, most);
 }
 
 /* Get the columns for a name that leave room for `right` behind it, but at least half the line. */
@@ -228,7 +228,7 @@ static void put_card(const struct page *p, const struct place *at, enum density 
     unsigned most = density == DENSITY_TILES ? CARD_TROUBLES_MAX : UINT_MAX, count = 0;
 
     sheet_line(s, 0);
-    put_place_name(p, at, "at", room_before(s, note) - at_most(2, room_before(s, note)), s);
+    put_place_name(p, at, room_before(s, note) - at_most(2, room_before(s, note)), s);
     sheet_put_right(s, INK_FAINT, note);
     for (enum mark mark = 0; mark < end; mark++)
         for (uint32_t i = 0; at->marks[mark] > 0 && i < at->groups->len; i++)
@@ -260,18 +260,17 @@ static void put_cards(const struct page *p, struct places places, enum density d
 
 /* ------------------------------------------------------------------- grid */
 
-static void put_cell(const struct page *p, const struct place *at, unsigned name_width,
-                     struct sheet *s)
+/* Get "125", or "✖2/125" if two of these groups have failed. */
+static const char *count_text(struct arena *a, const struct place *at, enum ink *ret_ink)
 {
     enum mark worst = 0;
 
     while (worst < MARK_OK && at->marks[worst] == 0)
         worst++;
-    sheet_line(s, 0);
-    put_place_name(p, at, "at", name_width, s);
-    sheet_put_right(
-        s, worst < MARK_OK ? mark_ink(worst) : INK_FAINT,
-        arena_printf(s->arena, "%s%u", worst < MARK_OK ? mark_sign(worst) : "", at->groups->len));
+    *ret_ink = worst < MARK_OK ? mark_ink(worst) : INK_FAINT;
+    if (worst == MARK_OK)
+        return arena_printf(a, "%u", at->groups->len);
+    return arena_printf(a, "%s%u/%u", mark_sign(worst), at->marks[worst], at->groups->len);
 }
 
 /* Add a line for each group that is not as wanted, the worst first. */
@@ -289,23 +288,27 @@ static void put_troubles(const struct page *p, struct places places, struct shee
 
 static void put_grid(const struct page *p, struct places places, struct sheet *s)
 {
-    unsigned name_width = 0, most = 0, top;
+    unsigned name_width = 0, count_width = 0, top;
+    enum ink ink;
 
     put_troubles(p, places, s);
     for (const struct place *at = places.all; at < places.all + places.count; at++) {
         unsigned width = at_most(sheet_measure(s, at->name), NAME_WIDTH_MAX);
 
         name_width = width > name_width ? width : name_width;
-        most = at->groups->len > most ? at->groups->len : most;
+        width = sheet_measure(s, count_text(s->arena, at, &ink));
+        count_width = width > count_width ? width : count_width;
     }
-    unsigned digits = sheet_measure(s, arena_printf(s->arena, "%u", most));
-    unsigned width = at_most(2 + name_width + 2 + digits, s->width);
+    unsigned width = at_most(2 + name_width + 1 + count_width, s->width);
     unsigned columns = (s->width + GAP) / (width + GAP);
     top = s->count;
     for (unsigned i = 0; i < places.count; i++) {
         struct sheet cell = sheet_like(s, width);
+        const char *count = count_text(s->arena, &places.all[i], &ink);
 
-        put_cell(p, &places.all[i], name_width, &cell);
+        sheet_line(&cell, 0);
+        put_place_name(p, &places.all[i], name_width, &cell);
+        sheet_put_right(&cell, ink, count);
         sheet_paste(s, top + i / columns, i % columns * (width + GAP), &cell);
     }
     /* The head of the page names the nodes that the majority needs. */
@@ -349,7 +352,7 @@ void page_found(const struct page *p, struct sheet *s)
 
         if (whole && count++ < FOUND_MAX) {
             sheet_line(&list, 0);
-            put_place_name(p, at, "at", s->width, &list);
+            put_place_name(p, at, s->width, &list);
             sheet_put(&list, INK_FAINT, arena_printf(s->arena, "  %s", card_note(p, s->arena, at)));
         }
         for (uint32_t i = 0; i < at->groups->len; i++)

@@ -176,7 +176,7 @@ Test(watch, thousands_of_groups_are_counted_and_trouble_keeps_its_name)
 
     HAS(text, "✖ g5000 ");
     HAS(text, "on node40: Failed");
-    HAS(text, "✓ node40 ✖125");
+    HAS(text, "✓ node40 ✖1/125");
     LACKS(text, "g4999");
     s = (struct screen){240, 90, .ascii = false};
     text = shown(&s, &p);
