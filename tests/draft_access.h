@@ -25,7 +25,12 @@ static inline struct author draft_any_author(const struct chooser *c)
     if (choose(c, 2) == 0)
         who.kind = AUTHOR_ROOT;
     who.node = 1 + choose(c, 4);
-    if (who.kind == AUTHOR_UNIX) {
+    if (author_is_visitor(&who)) {
+        who.account = who.kind == AUTHOR_ACCOUNT ? "alice" : NULL;
+        who.role = (enum access)choose(c, ACCESS_FULL + 1);
+        who.operates = choose(c, 2) == 0;
+    }
+    if (who.kind == AUTHOR_UNIX || who.kind == AUTHOR_ACCOUNT) {
         who.uid = uids[choose(c, 3)];
         who.gids = gids;
         who.gid_count = choose(c, 3);

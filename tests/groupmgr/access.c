@@ -295,3 +295,56 @@ Test(access, authors_outlive_their_events_and_unused_ones_are_freed)
     check_text(world_group(&w, "db")->asked->name, "uid:1000");
     world_teardown(&w);
 }
+
+static uint32_t create_token(struct world *w, const char *name, uint32_t role, unsigned key)
+{
+    struct command cmd = change_of(name, ACCESS_CREATE_TOKEN);
+
+    cmd.access.role = role;
+    cmd.access.digest = draft_key(key);
+    return world_apply(w, &cmd);
+}
+
+Test(access, a_token_needs_a_name_a_role_and_a_digest_of_its_own)
+{
+    struct world w;
+
+    world_setup(&w, "A");
+    check_code(create_token(&w, "ci", ACCESS_READ, 1), ERROR_INVALID_NAME);
+    check_code(create_token(&w, "token:", ACCESS_READ, 1), ERROR_INVALID_NAME);
+    check_code(create_token(&w, "token:ci", ACCESS_NONE, 1), ERROR_INVALID_PARAMETER);
+    check_code(create_token(&w, "token:ci", ACCESS_FULL + 1, 1), ERROR_INVALID_PARAMETER);
+    check_code(create_token(&w, "token:ci", ACCESS_READ, 0), ERROR_INVALID_PARAMETER);
+    check_code(change(&w, "token:ci", ACCESS_GRANT_FULL), ERROR_NOT_FOUND);
+    check_code(create_token(&w, "token:ci", ACCESS_OPERATE, 1), 0);
+    check_code(create_token(&w, "token:other", ACCESS_FULL, 1), ERROR_ALREADY_EXISTS);
+    check_restored(&w);
+    world_teardown(&w);
+}
+
+Test(access, a_visitor_is_judged_again_when_its_command_is_applied)
+{
+    struct command cmd = {
+        .kind = COMMAND_NODE_PAUSE,
+        .name = "A",
+        .by = {.kind = AUTHOR_ACCOUNT, .node = 1, .uid = 7, .account = "olga", .address = "h"},
+    };
+    struct world w;
+
+    world_setup(&w, "A");
+    cmd.by.role = ACCESS_OPERATE;
+    check_code(world_apply(&w, &cmd), ERROR_ACCESS_DENIED);
+    cmd.by.operates = true;
+    check_code(world_apply(&w, &cmd), 0);
+    check_code(change(&w, "uid:7", ACCESS_DENY), 0);
+    check_code(world_apply(&w, &cmd), ERROR_ACCESS_DENIED);
+
+    cmd.by = (struct author){
+        .kind = AUTHOR_TOKEN, .node = 1, .key = draft_key(1), .address = "h", .operates = true};
+    check_code(create_token(&w, "token:ci", ACCESS_OPERATE, 1), 0);
+    check_code(world_apply(&w, &cmd), 0);
+    check_code(change(&w, "token:ci", ACCESS_REMOVE), 0);
+    cmd.by.role = ACCESS_FULL;
+    check_code(world_apply(&w, &cmd), ERROR_ACCESS_DENIED);
+    world_teardown(&w);
+}
