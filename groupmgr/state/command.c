@@ -153,7 +153,7 @@ static const struct field *const fields_of[COMMAND_KIND_END] = {
         FIELD("attempt", fence_result.attempt)),
 
     [COMMAND_ACCESS_SET] = FIELDS(
-        FIELD("flags", access.change), FIELD("role", access.role), FIELD("key", access.digest)),
+        FIELD("flags", access.change), FIELD("role", access.role), FIELD("token", access.digest)),
     [COMMAND_INVITATION_CREATE] = FIELDS(
         FIELD("invitation", invite.id), FIELD("flags", invite.role),
         FIELD("valid_s", invite.valid_s), FIELD("secrets", invite.secrets)),
