@@ -83,7 +83,7 @@ driver_own   = $(call objects,$(filter-out %/type.c,$(wildcard resources/types/$
 driver_flags = $(if $(wildcard resources/types/$(1)/libs),$(shell pkg-config $(2) $(file <resources/types/$(1)/libs)))
 
 PROGRAMS := $(BUILD)/holdfastd $(BUILD)/holdfast-monitor $(BUILD)/holdfast $(BUILD)/libclusapi.so $(DRIVERS)
-PROGRAMS += $(BUILD)/holdfast-web
+PROGRAMS += $(BUILD)/holdfast-web $(BUILD)/holdfast-web-login
 
 .PHONY: all build help
 all:
@@ -104,6 +104,9 @@ $(BUILD)/holdfast-web: $(BUILD)/web/main.o $(WEB) $(CALLS) $(DEFINITION) $(PROPE
 	@$(if $(V),,echo "  LINK  $@")
 	$(Q)$(CC) $(LDFLAGS) -o $@ $^ $(LIBS_WEB) $(LIBS_CLIENT) $(LIBS_TLS) $(LIBS_BASE)
 # The files of the page, as a table in C. The folder itself is listed, so that a removal counts.
+$(BUILD)/holdfast-web-login: $(call objects,$(addprefix web/login/,main.c account.c) base/digest.c base/memory.c)
+	@$(if $(V),,echo "  LINK  $@")
+	$(Q)$(CC) $(LDFLAGS) -o $@ $^ -lpam
 $(BUILD)/web/page.o: scripts/embed web/assets.h $(shell find web/page 2>/dev/null)
 	@mkdir -p $(@D)
 	@$(if $(V),,echo "  EMBED $@")

@@ -28,10 +28,8 @@ static const char *chain_add(struct tls_chain *chain, const gnutls_datum_t *der)
     return wrong;
 }
 
-const char *tls_chain_read(struct tls_chain *chain, gnutls_session_t session)
+const char *tls_chain_fill(struct tls_chain *chain, const gnutls_datum_t *ders, unsigned count)
 {
-    unsigned count = 0;
-    const gnutls_datum_t *ders = gnutls_certificate_get_peers(session, &count);
     const char *wrong = NULL;
 
     if (count > TLS_CHAIN_MAX)
@@ -39,6 +37,14 @@ const char *tls_chain_read(struct tls_chain *chain, gnutls_session_t session)
     for (unsigned i = 0; ders != NULL && i < count && wrong == NULL; i++)
         wrong = chain_add(chain, &ders[i]);
     return wrong;
+}
+
+const char *tls_chain_read(struct tls_chain *chain, gnutls_session_t session)
+{
+    unsigned count = 0;
+    const gnutls_datum_t *ders = gnutls_certificate_get_peers(session, &count);
+
+    return tls_chain_fill(chain, ders, count);
 }
 
 void tls_chain_release(struct tls_chain *chain)

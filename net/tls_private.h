@@ -3,6 +3,7 @@
  *   tls_key.c      making a key; signatures
  *   tls_files.c    reading and writing a key
  *   tls_peer.c     what the peer's certificates say
+ *   tls_shown.c    the same, for a session that is not ours
  *   tls_session.c  the handshake and the records */
 #ifndef HOLDFAST_NET_TLS_PRIVATE_H
 #define HOLDFAST_NET_TLS_PRIVATE_H
@@ -55,6 +56,8 @@ struct tls_chain {
 /* Read the certificates of the session's peer into the empty `chain`, before any signature is
  * checked. Returns NULL, or what is wrong with them. Release `chain` in both cases. */
 const char *tls_chain_read(struct tls_chain *chain, gnutls_session_t session);
+/* Do as tls_chain_read() does, with certificates in DER. */
+const char *tls_chain_fill(struct tls_chain *chain, const gnutls_datum_t *ders, unsigned count);
 void tls_chain_release(struct tls_chain *chain);
 /* Ask `authority` about the chain of the peer of `side`. Sets one of the two texts, to free. */
 void tls_chain_judge(struct tls_chain *chain, gnutls_x509_trust_list_t authority,

@@ -61,6 +61,15 @@ static const char *set_log_format(const char *value, void *field)
     return log_format_parse(value, field) ? NULL : LOG_FORMAT_NAMES;
 }
 
+static const char *set_recheck(const char *value, void *field)
+{
+    unsigned long seconds = strtoul(value, NULL, 10);
+
+    *(unsigned *)field = (unsigned)seconds;
+    return value[strspn(value, "0123456789")] == '\0' && seconds <= 3600 ? NULL
+                                                                         : "0 to 3600 seconds";
+}
+
 #define FIELD(name) offsetof(struct web_config, name)
 static const struct key {
     const char *section, *name;
@@ -78,6 +87,9 @@ static const struct key {
     {"web", "key", set_path, FIELD(key), NULL},
     {"web", "hosts", set_text, FIELD(hosts), NULL},
     {"web", "client_certificates", set_yes, FIELD(client_certificates), "no"},
+    {"tls", "authority", set_path, FIELD(authority), NULL},
+    {"web", "login_socket", set_path, FIELD(login_socket), "/run/holdfast-web-login.sock"},
+    {"web", "recheck_s", set_recheck, FIELD(recheck_s), "30"},
     {"web", "anonymous", set_role, FIELD(anonymous), "none"},
 };
 enum { KEY_COUNT = sizeof keys / sizeof keys[0] };

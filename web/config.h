@@ -23,6 +23,9 @@ struct web_config {
     char *key;
     char *hosts;              /* More names of this server, between blanks or commas; or NULL. */
     bool client_certificates; /* The TLS handshake asks the caller for a certificate. */
+    char *authority;          /* [tls] authority, which vouches for such certificates; or NULL. */
+    char *login_socket;       /* Where a holdfast-web that is not root finds its helper. */
+    unsigned recheck_s;       /* The account of a session is checked again after this time. */
     enum role anonymous;      /* The role of a visitor who is not logged in. */
 };
 

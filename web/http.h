@@ -35,7 +35,8 @@ struct exchange {
     const char *body; /* NUL-terminated; "" if there is none. */
     size_t body_len;
     const char *peer; /* The caller's IP address. */
-    bool tls;         /* False on the port of `[web] plain`. */
+    unsigned peer_port;
+    bool tls; /* False on the port of `[web] plain`. */
     /* The chain that the caller has shown, its own certificate first. The caller has proved that it
      * has the key; nothing else was checked. Empty without `[web] client_certificates`. */
     const struct http_certificate *certificates;

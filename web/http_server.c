@@ -91,6 +91,15 @@ static size_t keep_escapes(void *user, struct MHD_Connection *c, char *text)
 
 /* ----------------------------------------------------------------- requests */
 
+static unsigned port_of(struct MHD_Connection *c)
+{
+    char port[sizeof "65535"] = "0";
+
+    getnameinfo(info(c, MHD_CONNECTION_INFO_CLIENT_ADDRESS)->client_addr,
+                sizeof(struct sockaddr_storage), NULL, 0, port, sizeof port, NI_NUMERICSERV);
+    return (unsigned)strtoul(port, NULL, 10);
+}
+
 static struct request *request_new(const struct speaker *speaker, struct MHD_Connection *c,
                                    const char *path, const char *method)
 {
@@ -105,6 +114,7 @@ static struct request *request_new(const struct speaker *speaker, struct MHD_Con
         .path = path,
         .body = "",
         .peer = seat_peer(r->seat),
+        .peer_port = port_of(c),
         .tls = speaker->kind == HTTP_TLS,
     };
     if (r->x.tls)

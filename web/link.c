@@ -61,8 +61,18 @@ static uint32_t connect_daemon(struct link *l, struct arena *a, struct client **
 uint32_t link_open(struct link *l, const struct visitor *visitor, struct arena *a,
                    struct client **ret, const char **ret_message)
 {
-    (void)visitor;
-    return connect_daemon(l, a, ret, ret_message);
+    struct client *c;
+    uint32_t code = connect_daemon(l, a, &c, ret_message);
+
+    if (code != 0)
+        return code;
+    if (visitor != NULL)
+        code = login_assume(c, visitor, a, ret_message);
+    if (code == 0)
+        *ret = c;
+    else
+        client_close(c);
+    return code;
 }
 
 void link_close(struct link *l, struct client *c)

@@ -95,6 +95,9 @@ static int serve(const struct web *web, struct door *door, struct certificate *c
 static int run_parts(struct web *web, struct door *door, struct certificate *certificate,
                      int signals)
 {
+    web->login = web_login_new(web->config);
+    if (web->login == NULL)
+        return EXIT_FAILURE;
     web->link = link_new(web->config->socket);
     web->changes = changes_new(web->link);
 
@@ -102,6 +105,7 @@ static int run_parts(struct web *web, struct door *door, struct certificate *cer
 
     changes_free(web->changes);
     link_free(web->link);
+    web_login_free(web->login);
     return status;
 }
 

@@ -10,6 +10,7 @@
 static const struct route routes[] = {
     {"/health", ROLE_NONE, changes_handle_health},
     {"/ready", ROLE_NONE, changes_handle_ready},
+    {"/api/v1/session", ROLE_NONE, login_handle_session},
     {"/api/v1/changes", ROLE_READ, changes_handle_stream},
     {REST_PREFIX "/openapi.json", ROLE_NONE, rest_handle_openapi},
     {REST_PREFIX "/", ROLE_READ, rest_handle},

@@ -21,7 +21,8 @@ class Visited(Secured):
     profile = "default"
 
     def write(self, name, node, cluster):
-        super().write(name, f"web_user = {WEB_UID}\n{node}", cluster)
+        super().write(name, f"web_user = {WEB_UID}\n{node}",
+                      f"{cluster}[timing]\nlease_ms = 10000\n")
 
     def begin_with(self, names, more, node=""):
         self.dir.chmod(0o755)
@@ -41,6 +42,7 @@ class Visited(Secured):
             yield rpc
 
     def access(self, node, **visitor):
+        self.root(node, "cluster.get")  # Lets the node catch up.
         with self.visit(node, **visitor) as rpc:
             return rpc.call("identity.get")["you"]["access"]
 
