@@ -1,3 +1,4 @@
+#include <stdlib.h>
 #include <string.h>
 
 #include "base/clock.h"
@@ -107,6 +108,8 @@ int cli_change(struct cli *cli, struct call *call, int status, const struct chan
         call_release(call);
         return status;
     }
+    if (cli_has(cli, OPTION_EXPECT)) /* The parser has checked it. */
+        call_uint(call, "expect", strtoull(cli->options[OPTION_EXPECT], NULL, 10));
     if (call->explain == NULL)
         call->explain = explain_busy;
     status = cli_call(cli, call, about, &cli->arena, &answer);

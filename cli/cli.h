@@ -119,8 +119,11 @@ enum option_id {
     OPTION_QWORD,
     OPTION_DELETE,
     OPTION_ONCE,
+    OPTION_INDEX,
+    OPTION_EXPECT,
     OPTION_COUNT
 };
+_Static_assert(OPTION_COUNT <= 64, "a command has its options as the bits of a uint64_t");
 #define OPTION_BIT(id) (UINT64_C(1) << OPTION_##id)
 static inline uint64_t option_bit(unsigned id)
 {

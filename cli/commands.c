@@ -98,6 +98,10 @@ const struct option_spec option_specs[OPTION_COUNT] = {
                        "also delete the resources that its groups lack, and what is \"absent\"",
                        WORD_NONE, false},
     [OPTION_ONCE] = {"once", NULL, "print it once, and end", WORD_NONE, false},
+    [OPTION_INDEX] = {"index", "N", "refuse if what the file names has changed since the plan N",
+                      WORD_NONE, false},
+    [OPTION_EXPECT] = {"expect", "N", "refuse unless `get` still tells N for changed_index",
+                       WORD_NONE, false},
     [OPTION_AT] = {"at", "INDEX|TIME", "which moment; see below", WORD_NONE, false},
     [OPTION_NAME] = {"name", "NAME", "of this node (default: the host name)", WORD_NONE, false},
     [OPTION_ADDRESS] = {"address", "HOST:PORT",
@@ -287,8 +291,8 @@ const struct command commands[] = {
      REST_NONE, 0, 0, NULL, run_cluster_digest},
     {"cluster", "get", "print properties of the cluster", WORD_NONE, REST_NAMES, OPTION_BIT(STALE),
      0, get_notes, run_cluster_get},
-    {"cluster", "set", "change properties of the cluster", WORD_NONE, REST_SETTINGS, 0, 0,
-     setting_notes, run_cluster_set},
+    {"cluster", "set", "change properties of the cluster", WORD_NONE, REST_SETTINGS,
+     OPTION_BIT(EXPECT), 0, setting_notes, run_cluster_set},
     {"cluster", "create", "make this machine the first node of a new cluster", WORD_NONE,
      REST_NEW_NAME,
      OPTION_BIT(NAME) | OPTION_BIT(ADDRESS) | OPTION_BIT(DATA) | OPTION_BIT(CONFIG) |
@@ -321,8 +325,8 @@ const struct command commands[] = {
          OPTION_BIT(WITNESS) | OPTION_BIT(REPLACE) | OPTION_BIT(NO_START) | OPTION_BIT(WAIT) |
          OPTION_BIT(TOKEN_FILE),
      0, join_notes, run_node_join},
-    {"node", "set", "change properties of a node", WORD_NODE, REST_SETTINGS, 0, 0, setting_notes,
-     run_node_set},
+    {"node", "set", "change properties of a node", WORD_NODE, REST_SETTINGS, OPTION_BIT(EXPECT), 0,
+     setting_notes, run_node_set},
     {"node", "get", "print properties of a node", WORD_NODE, REST_NAMES, OPTION_BIT(STALE), 0,
      get_notes, run_node_get},
 
@@ -348,7 +352,7 @@ const struct command commands[] = {
     {"group", "rename", "give a group another name", WORD_GROUP, REST_ONE_NAME, 0, 0, NULL,
      run_group_rename},
     {"group", "set", "change properties of a group", WORD_GROUP, REST_SETTINGS,
-     OPTION_BIT(PREFERRED), 0, setting_notes, run_group_set},
+     OPTION_BIT(PREFERRED) | OPTION_BIT(EXPECT), 0, setting_notes, run_group_set},
     {"group", "get", "print properties of a group", WORD_GROUP, REST_NAMES, OPTION_BIT(STALE), 0,
      get_notes, run_group_get},
 
@@ -385,8 +389,8 @@ const struct command commands[] = {
      OPTION_BIT(ON), depend_notes, run_resource_depend},
     {"resource", "undepend", "make a resource no longer need another", WORD_RESOURCE, REST_NONE,
      OPTION_BIT(ON), OPTION_BIT(ON), NULL, run_resource_undepend},
-    {"resource", "set", "change properties of a resource", WORD_RESOURCE, REST_SETTINGS, 0, 0,
-     setting_notes, run_resource_set},
+    {"resource", "set", "change properties of a resource", WORD_RESOURCE, REST_SETTINGS,
+     OPTION_BIT(EXPECT), 0, setting_notes, run_resource_set},
     {"resource", "get", "print properties of a resource", WORD_RESOURCE, REST_NAMES,
      OPTION_BIT(STALE), 0, get_notes, run_resource_get},
 
@@ -481,7 +485,8 @@ const struct command commands[] = {
     {"plan", NULL, "what applying a definition would change", WORD_FILE, REST_NONE,
      OPTION_BIT(DELETE), 0, definition_notes, run_plan},
     {"apply", NULL, "make the cluster as a definition says", WORD_FILE, REST_NONE,
-     OPTION_BIT(DELETE) | OPTION_BIT(YES) | OPTION_BIT(WAIT), 0, definition_notes, run_apply},
+     OPTION_BIT(DELETE) | OPTION_BIT(INDEX) | OPTION_BIT(YES) | OPTION_BIT(WAIT), 0,
+     definition_notes, run_apply},
 
     {"watch", NULL, "the whole cluster at one look, live", WORD_NONE, REST_NONE,
      OPTION_BIT(ONCE) | OPTION_BIT(AT), 0, watch_notes, run_watch},

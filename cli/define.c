@@ -1,5 +1,7 @@
 /* `export`, `plan` and `apply`. */
 #include <errno.h>
+#include <inttypes.h>
+#include <stdlib.h>
 #include <unistd.h>
 
 #include "base/clock.h"
@@ -71,7 +73,7 @@ int run_export(struct cli *cli)
     struct value tree;
 
     connection_init(&c, cli);
-    if (!remote_export(&c.remote, cli->rest, cli->rest_count, &tree))
+    if (!remote_export(&c.remote, cli->rest, cli->rest_count, &tree, NULL))
         return c.status;
     if (cli_has(cli, OPTION_JSON))
         return json_print_value(cli, &tree);
@@ -122,6 +124,8 @@ static int make_plan(struct connection *c, struct planned *ret)
     struct cli *cli = c->cli;
 
     *ret = (struct planned){.path = reads_input(cli) ? "standard input" : cli->operand};
+    if (cli_has(cli, OPTION_INDEX)) /* The parser has checked it. */
+        ret->approved_index = strtoull(cli->options[OPTION_INDEX], NULL, 10);
     int status = read_text(cli, ret->path, &text);
     if (status == CLI_DONE && (!planned_read(&c->remote, ret, (const char *)text.data, text.len) ||
                                !planned_make(&c->remote, ret, cli_has(cli, OPTION_DELETE))))
@@ -150,6 +154,9 @@ int run_plan(struct cli *cli)
         print_json(cli, &p, false);
     else
         plan_print(cli, &p);
+    if (!cli_has(cli, OPTION_JSON) && p.plan.step_count > 0 && p.index != 0)
+        fprintf(cli->io->out, "to apply it only if nothing has changed: --index %" PRIu64 "\n",
+                p.index);
     return p.plan.difference_count > 0 ? CLI_DIFFERS : CLI_DONE;
 }
 

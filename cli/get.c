@@ -78,6 +78,26 @@ static int refuse_property(struct cli *cli, const char *kind, const struct prope
     return CLI_FAILED;
 }
 
+/* Add `changed_index`, which is told only to a caller that names it. */
+static struct property_shown *with_changed_index(struct cli *cli, const struct value *object,
+                                                 struct property_shown *all, unsigned *count)
+{
+    for (uint32_t i = 0; i < object->len; i++) {
+        if (!value_is_str(&object->pairs[i].key, "changed_index"))
+            continue;
+        struct property_shown *more = arena_alloc(&cli->arena, (*count + 1) * sizeof *more);
+
+        memcpy(more, all, *count * sizeof *more);
+        more[(*count)++] =
+            (struct property_shown){.pair = &object->pairs[i],
+                                    .value = text_value(&cli->arena, &object->pairs[i].value),
+                                    .origin = "",
+                                    .description = "the last change of its settings, for --expect"};
+        return more;
+    }
+    return all;
+}
+
 static int get_properties(struct cli *cli, const char *kind, const struct value *object,
                           const struct property_field *fields)
 {
@@ -86,6 +106,7 @@ static int get_properties(struct cli *cli, const char *kind, const struct value 
 
     if (cli->rest_count == 0)
         return print_list(cli, object, all, count);
+    all = with_changed_index(cli, object, all, &count);
     list = arena_alloc(&cli->arena, cli->rest_count * sizeof *list);
     for (unsigned i = 0; i < cli->rest_count; i++) {
         unsigned k = 0;

@@ -315,6 +315,10 @@ int cli_parse(struct cli *cli, int argc, char *const argv[])
     if (status == CLI_DONE)
         status = check_number(cli, OPTION_LEVEL, 1, UINT32_MAX);
     if (status == CLI_DONE)
+        status = check_number(cli, OPTION_INDEX, 1, INT64_MAX);
+    if (status == CLI_DONE)
+        status = check_number(cli, OPTION_EXPECT, 1, INT64_MAX);
+    if (status == CLI_DONE)
         status = take_timeout(cli);
     if (status == CLI_DONE)
         status = connect_take_address(cli);

@@ -1,6 +1,7 @@
 /* Reads from the cluster what a definition is made of, or compared with. */
 #include "base/error.h"
 #include "definition/calls.h"
+#include "groupmgr/names.h"
 
 enum { NETWORKS_SINCE_LEVEL = 3, PAGE_ITEMS = 1000 };
 
@@ -121,7 +122,17 @@ static bool read_types(struct remote *r, const struct value *tree, struct cluste
     return true;
 }
 
-bool remote_export(struct remote *r, const char *const names[], unsigned count, struct value *ret)
+uint64_t answers_index(const struct cluster_answers *answers)
+{
+    const struct value *c = &answers->cluster;
+
+    if (value_number(c, "changed_index") == 0)
+        return 0;
+    return index_in_epoch(value_number(c, "index"), (uint32_t)value_number(c, "epoch"));
+}
+
+bool remote_export(struct remote *r, const char *const names[], unsigned count, struct value *ret,
+                   uint64_t *ret_index)
 {
     struct cluster_answers all = {.groups = TREE_ARRAY, .types = TREE_MAP};
     struct value seen = TREE_MAP;
@@ -135,6 +146,8 @@ bool remote_export(struct remote *r, const char *const names[], unsigned count, 
     if (!ok || !read_types(r, NULL, &all))
         return false;
     *ret = definition_export(r->arena, &all);
+    if (ret_index != NULL)
+        *ret_index = answers_index(&all);
     return true;
 }
 

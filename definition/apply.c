@@ -77,29 +77,36 @@ static bool await_turn(struct remote *r, const struct plan *plan, unsigned turn)
     return ok;
 }
 
-static bool take_step(struct remote *r, const struct step *step)
+static bool take_step(struct remote *r, struct planned *p, const struct step *step)
 {
     struct arena a = {0};
     struct remote_call call = {.method = step->method,
-                               .params = step->params,
+                               .params = TREE_MAP,
                                .changing = true,
                                .about = planned_object(&a, step->noun, step->name)};
     const struct value *answer;
-    bool ok = r->call(r, &call, &a, &answer);
+    uint64_t expect = condition_of(p, step);
 
+    for (uint32_t i = 0; i < step->params.len; i++)
+        tree_put(&a, &call.params, step->params.pairs[i].key.str, step->params.pairs[i].value);
+    if (expect != 0)
+        tree_put(&a, &call.params, "expect", tree_number((int64_t)expect));
+    bool ok = r->call(r, &call, &a, &answer);
+    if (ok)
+        conditions_follow(p, step, value_number(answer, "index"));
     if (ok && value_get(answer, "warning") != NULL)
         r->warn(r, call.about, tree_text_at(answer, "warning"));
     arena_release(&a);
     return ok;
 }
 
-static bool is_start(const struct step *step)
+bool step_is_start(const struct step *step)
 {
     return strcmp(step->method, "group.online") == 0 ||
            strcmp(step->method, "resource.online") == 0;
 }
 
-static bool is_stop(const struct step *step)
+bool step_is_stop(const struct step *step)
 {
     return strcmp(step->method, "group.offline") == 0 ||
            strcmp(step->method, "resource.offline") == 0;
@@ -109,7 +116,7 @@ static bool is_stop(const struct step *step)
 static bool check_outcome(struct remote *r, const struct step *step)
 {
     const char *about = planned_object(r->arena, step->noun, step->name);
-    const char *wanted = is_start(step) ? "Online" : "Offline";
+    const char *wanted = step_is_start(step) ? "Online" : "Offline";
     const struct value *object;
     struct arena a = {0};
     struct remote_call call = {
@@ -148,7 +155,7 @@ bool planned_await(struct remote *r, const struct planned *p)
     for (unsigned i = 0; ok && i < plan->step_count; i++) {
         const struct step *step = &plan->steps[i];
 
-        if (is_start(step) || (is_stop(step) && !is_deleted(plan, step)))
+        if (step_is_start(step) || (step_is_stop(step) && !is_deleted(plan, step)))
             ok = check_outcome(r, step);
     }
     return ok;
@@ -162,7 +169,8 @@ bool planned_apply(struct remote *r, struct planned *p)
         const struct step *step = &plan->steps[p->steps_done];
         unsigned turn_before = p->steps_done > 0 ? step[-1].turn : 0;
 
-        if ((step->turn != turn_before && !await_turn(r, plan, step->turn)) || !take_step(r, step))
+        if ((step->turn != turn_before && !await_turn(r, plan, step->turn)) ||
+            !take_step(r, p, step))
             return false;
     }
     return true;

@@ -11,7 +11,27 @@ const char *planned_place(struct arena *a, const struct planned *p, const char *
 /* Read all that definition_plan() needs for `tree`. (answers.c) */
 bool answers_for_plan(struct remote *r, const struct value *tree, struct cluster_answers *ret);
 
+/* Get an index up to which the answers have all changes of settings; 0 below functional level 3. It
+ * is that of cluster.get, which is read first. (answers.c) */
+uint64_t answers_index(const struct cluster_answers *answers);
+
+/* (apply.c) */
+bool step_is_start(const struct step *step);
+bool step_is_stop(const struct step *step);
+
 /* Rehearse the steps, and fill in what comes of them. (rehearsal.c) */
 bool planned_rehearse(struct remote *r, struct planned *p);
+
+/* -------------------------------------------------------------- condition.c */
+
+/* Note `index`, and the `changed_index` of all that the plan is about. */
+void conditions_gather(struct arena *a, struct planned *p, const struct cluster_answers *answers);
+/* Check `approved_index`. */
+bool conditions_check(struct remote *r, const struct planned *p,
+                      const struct cluster_answers *answers);
+/* Get the `expect` of the step that is taken next; 0: none. */
+uint64_t condition_of(const struct planned *p, const struct step *step);
+/* Note that `step` has been taken, as the command `index`. */
+void conditions_follow(struct planned *p, const struct step *step, uint64_t index);
 
 #endif

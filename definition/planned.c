@@ -38,11 +38,13 @@ bool planned_make(struct remote *r, struct planned *p, bool deletes)
     }
     if (!answers_for_plan(r, &p->toml.root, &answers))
         return false;
-    if (definition_plan(r->arena, &p->toml.root, &answers, deletes, &p->plan, &fault))
-        return planned_rehearse(r, p);
-    r->refuse(r, planned_place(r->arena, p, fault.key), ERROR_INVALID_DATA, fault.cause,
-              fault.remedy);
-    return false;
+    if (!definition_plan(r->arena, &p->toml.root, &answers, deletes, &p->plan, &fault)) {
+        r->refuse(r, planned_place(r->arena, p, fault.key), ERROR_INVALID_DATA, fault.cause,
+                  fault.remedy);
+        return false;
+    }
+    conditions_gather(r->arena, p, &answers);
+    return conditions_check(r, p, &answers) && planned_rehearse(r, p);
 }
 
 bool planned_defers(const struct planned *p, const struct difference *d)
@@ -81,6 +83,7 @@ struct value planned_document(struct arena *a, const struct planned *p, bool app
     }
     for (uint32_t i = 0; i < p->effects.len; i++)
         tree_append(a, &groups, p->effects.pairs[i].value);
+    tree_put(a, &document, "index", p->index != 0 ? tree_number((int64_t)p->index) : TREE_NIL);
     tree_put(a, &document, "differences", differences);
     tree_put(a, &document, "steps", steps);
     tree_put(a, &document, "groups", groups);

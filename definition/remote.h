@@ -37,32 +37,45 @@ struct remote {
     bool stale;           /* A node without a majority may answer the reads. */
 };
 
-/* A definition and its plan. The caller sets `path`, and `toml.root` unless planned_read() does. */
+/* A definition and its plan. The caller sets the first three members; planned_read() may set
+ * `toml` for it. */
 struct planned {
     const char *path; /* The definition's name in messages. */
     struct toml toml;
+    /* The `index` of an earlier plan or export; 0: none. The plan is refused if something that the
+     * definition names has been changed since. */
+    uint64_t approved_index;
+    uint64_t index; /* At which this plan was made; 0 below functional level 3. */
     struct plan plan;
     struct value effects;  /* A sorted map of the groups that change, as whatif.run tells them. */
     struct value deferred; /* A sorted map of the resources whose changes wait for a start. */
     bool is_rehearsed;     /* false: not all steps could be rehearsed. */
     unsigned steps_done;
+    struct expectation *expectations; /* Private to condition.c. */
+    unsigned expectation_count;
 };
 
-/* Get the definition of the groups `names`, or of the whole cluster if `count` is 0. */
-bool remote_export(struct remote *r, const char *const names[], unsigned count, struct value *ret);
+/* Get the definition of the groups `names`, or of the whole cluster if `count` is 0. Then
+ * *ret_index is as the `index` of a plan; otherwise it is 0. `ret_index` may be NULL. */
+bool remote_export(struct remote *r, const char *const names[], unsigned count, struct value *ret,
+                   uint64_t *ret_index);
 
 /* Read the `len` bytes of `text` as TOML. */
 bool planned_read(struct remote *r, struct planned *p, const char *text, size_t len);
 /* Make the plan, and rehearse it. Fails if the definition is invalid, or the cluster would refuse a
  * step. Nothing is to be deleted unless `deletes`. */
 bool planned_make(struct remote *r, struct planned *p, bool deletes);
-/* Take the steps. Returns when the last operations have begun. */
+/* Take the steps. Returns when the last operations have begun. A step is refused if somebody else
+ * has changed its object since the plan was made. */
 bool planned_apply(struct remote *r, struct planned *p);
-/* Wait for the end of these operations. Fails unless all that the steps have started is Online
+/* Note that the caller itself has changed an object of the plan, by the command `index`, so that
+ * this change refuses no step. */
+void planned_note_change(struct planned *p, const char *noun, const char *name, uint64_t index);
+/* Wait for the end of the operations. Fails unless all that the steps have started is Online
  * then, and all that they have stopped is Offline. */
 bool planned_await(struct remote *r, const struct planned *p);
 
-/* Get {differences, steps, groups, rehearsed, applied} of docs/definitions.md. */
+/* Get {index, differences, steps, groups, rehearsed, applied} of docs/definitions.md. */
 struct value planned_document(struct arena *a, const struct planned *p, bool applied);
 /* Return whether the change `d` is in force only from the resource's next start. */
 bool planned_defers(const struct planned *p, const struct difference *d);

@@ -54,6 +54,12 @@ def test_a_rolling_upgrade():
         client = Client(c)
         assert client.change("group.create", name="web") == 0
         assert client.change("resource.create", group="web", name="r", type="dummy") == 0
+        assert client.group("web")["changed_index"] is None
+        assert client.change("group.delete", name="web", expect=1) == INCOMPATIBLE
+        (c.dir / "web.toml").write_text('[group.web]\nPriority = "high"')
+        assert "functional level 3" in c.cli("n1", "apply", c.dir / "web.toml", "--index", "1",
+                                             check=False).stderr
+        c.cli("n1", "apply", c.dir / "web.toml")
 
         # What came with level 2, where these programs have it.
         new = "TerminateBudget" in c.json("n1", "resource", "get", "r")

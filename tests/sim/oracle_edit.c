@@ -38,7 +38,7 @@ static void add_resource(const struct cluster *c, const struct resource *r, stru
     add_commons(OBJECT_RESOURCE, r, s);
     for (unsigned i = 0; i < r->property_count; i++)
         add_property(&r->properties[i], s);
-    for (unsigned i = 0; i < r->possible_count; i++) {
+    for (unsigned i = 0; r->possible != NULL && i < r->possible_count; i++) {
         const char *name = cluster_node(c, r->possible[i])->name;
 
         owners += digest_bytes(name, strlen(name));

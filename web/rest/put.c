@@ -52,12 +52,15 @@ static bool plan_group(struct remote *remote, const char *group, struct value ta
 
 /* Let the cluster judge If-Match, by a call that sets nothing but counts as a change. Of two
  * editors who have read the same, only one gets past it. */
-static bool claim(struct rest *r, const struct target *t)
+static bool claim(struct rest *r, struct planned *p, const struct target *t)
 {
     struct value params = rest_named(r->arena, t->name);
 
     tree_put(r->arena, &params, "expect", (struct value){.type = VALUE_UINT, .uint = r->expect});
-    return rest_call(r, arena_printf(r->arena, "%s.set", t->noun), &params) != NULL;
+    const struct value *reply = rest_call(r, arena_printf(r->arena, "%s.set", t->noun), &params);
+    if (reply != NULL)
+        planned_note_change(p, t->noun, t->name, value_number(reply, "index"));
+    return reply != NULL;
 }
 
 static bool creates(const struct plan *plan, const struct target *t)
@@ -76,7 +79,7 @@ static void apply(struct rest *r, struct remote *remote, struct planned *p, cons
         http_problem(r->x, 412, ERROR_OBJECT_ALREADY_EXISTS, "%s %s exists", t->noun, t->name);
         return;
     }
-    if (applies && changes && ((r->expect != 0 && !claim(r, t)) || !planned_apply(remote, p)))
+    if (applies && changes && ((r->expect != 0 && !claim(r, p, t)) || !planned_apply(remote, p)))
         return;
     if (!rest_tell_index(r))
         return;
@@ -127,7 +130,7 @@ static bool group_around(struct remote *remote, const char *group, const char *n
     struct arena *a = remote->arena;
     struct value tree, tables = TREE_MAP;
 
-    if (!remote_export(remote, &group, 1, &tree))
+    if (!remote_export(remote, &group, 1, &tree, NULL))
         return false;
     struct value present = tree_find(value_get(&tree, "group"), group);
     struct value others = tree_find(&present, "resource");

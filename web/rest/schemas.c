@@ -17,7 +17,8 @@ const struct schema schemas[] = {
      "action:create|change|delete|keep object,name:text group:text? settings:[map] "
      "at_next_start:bool"},
     {"Made", "What a PUT has done, or with `dry_run` would do.",
-     "changed,rehearsed,applied:bool differences:[Difference] steps,groups:[map] warnings:[text]"},
+     "index:int? changed,rehearsed,applied:bool "
+     "differences:[Difference] steps,groups:[map] warnings:[text]"},
     {"Author", "The command of a client that led to something.",
      "name,kind,command:text key,address,node:text? index,stamp_ms:int"},
     {"Why", "The command that led to a state, and the rule.",

@@ -223,7 +223,7 @@ void rest_read_settings(struct rest *r)
     const char *group = tree_text_at(object, is_group ? "name" : "group");
     struct value tree, settings, list = TREE_ARRAY;
 
-    if (object == NULL || !remote_export(&remote, &group, 1, &tree))
+    if (object == NULL || !remote_export(&remote, &group, 1, &tree, NULL))
         return;
     struct value table = tree_find(value_get(&tree, "group"), group);
     struct value resources = tree_array_at(object, "resources");
