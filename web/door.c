@@ -2,6 +2,7 @@
 
 #include <errno.h>
 #include <netdb.h>
+#include <netinet/tcp.h>
 #include <poll.h>
 #include <stdlib.h>
 #include <unistd.h>
@@ -122,6 +123,9 @@ static int accept_from(const struct pollfd *listener)
     /* The listener stays readable meanwhile, and the loop would spin. */
     if (fd < 0 && (errno == EMFILE || errno == ENFILE))
         poll(NULL, 0, NO_DESCRIPTORS_MS);
+    /* A handshake is several small writes, which would wait for the caller's delayed ACK. */
+    if (fd >= 0)
+        setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &(int){1}, sizeof(int));
     return fd;
 }
 
