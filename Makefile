@@ -229,7 +229,7 @@ FUZZED  := $(BUILD)/tests/fuzzed.a
 LIBS_FUZZED = -Wl,--as-needed $(LIBS_NODE) $(LIBS_NET) $(LIBS_TLS) -lexpat $(LIBS_BASE)
 $(FUZZED): $(NODE) $(CONSENSUS) $(RESOURCES) $(GROUPMGR) $(NET) $(BASE) \
            $(call objects,$(wildcard definition/toml_*.c)) \
-           $(call objects,tests/fuzz/fuzz.c $(addprefix resources/types/ocf/,describe.c metadata.c))
+           $(call objects,tests/fuzz/fuzz.c web/json_read.c web/json_write.c $(addprefix resources/types/ocf/,describe.c metadata.c))
 	$(Q)rm -f $@ && $(AR) qcsT $@ $^
 $(CORPORA:%=$(BUILD)/tests/corpus-%): $(BUILD)/tests/corpus-%: \
         $(BUILD)/tests/fuzz/%.o $(BUILD)/tests/fuzz/run_corpus.o $(FUZZED)

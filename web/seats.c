@@ -13,8 +13,6 @@
 #include "base/clock.h"
 #include "base/memory.h"
 
-#define HELD_BYTES_MAX ((size_t)24 << 20)
-
 /* An IP address that has seats. */
 struct peer {
     struct peer *prev, *next;

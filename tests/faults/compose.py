@@ -108,7 +108,8 @@ def program():
 
 def call(state, directory, *command):
     """With what the cluster's state says. Ports: any that are free."""
-    env = {**os.environ, **{f"HOLDFAST{web}_PORT_N{i}": "0" for web in ("", "_WEB") for i in (1, 2, 3)},
+    ports = {f"HOLDFAST{web}_PORT_N{i}": "0" for web in ("", "_WEB") for i in (1, 2, 3)}
+    env = {**os.environ, **ports,
            "HOLDFAST_PREFIX": state["project"], "HOLDFAST_PROFILE": state["profile"],
            "HOLDFAST_IMAGE": state["image"],
            **({"HOLDFAST_OPEN": "yes"} if state.get("open") else {})}

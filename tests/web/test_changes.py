@@ -1,0 +1,77 @@
+"""What holdfast-web says while the cluster changes, and while its daemon or the majority fails."""
+
+import os
+import signal
+import time
+
+from console import Web
+from harness import wait_for
+
+STATUS = "/api/v1/status"
+
+
+def refusal(answer):
+    return answer.status, answer.json["code"]
+
+
+def test_a_change_at_one_node_is_told_at_another(cluster, web):
+    with web.stream() as stream:
+        stream.until(daemon=True, quorum=True)
+        index = cluster.json("n2", "group", "create", "told")["index"]
+        assert any(event["index"] >= index for event in stream)
+
+
+def test_a_burst_of_changes_makes_few_events(cluster, web):
+    rpc = cluster.rpc("n1")
+    begun = time.monotonic()
+    with web.stream() as stream:
+        last = [rpc.call("group.create", name=f"burst{i}")["index"] for i in range(50)][-1]
+        count = next(i for i, event in enumerate(stream, 1) if event["index"] >= last)
+    rpc.close()
+    assert count <= 2 + (time.monotonic() - begun) / 0.099
+
+
+def test_the_stream_needs_a_login_and_the_probes_do_not(cluster):
+    with Web(cluster, "n1", anonymous=None) as closed:
+        assert closed.get("/api/v1/changes").status == 401
+        wait_for(lambda: closed.get("/ready").status == 200)
+
+
+def test_a_daemon_that_is_gone_is_told_and_found_again(cluster, web):
+    with web.stream() as stream:
+        stream.until(daemon=True)
+        cluster.script("kill", "n1")
+        stream.until(daemon=False, quorum=False)
+        assert refusal(web.get(STATUS)) == refusal(web.get("/ready")) == (503, 1722)
+        assert web.get("/health").json == {"daemon": False, "quorum": False}
+        assert web.get("/").status == 200
+        cluster.script("start", "n1")
+        stream.until(daemon=True, quorum=True)
+    wait_for(lambda: web.get(STATUS).status == 200)
+
+
+def test_a_daemon_that_hangs_is_told_and_found_again(cluster, web):
+    with web.stream() as stream:
+        stream.until(daemon=True)
+        pid = cluster.pid("n1")
+        os.kill(pid, signal.SIGSTOP)
+        try:
+            stream.until(daemon=False)
+            said = web.get(STATUS)
+        finally:
+            os.kill(pid, signal.SIGCONT)
+        assert refusal(said) == (503, 1722)
+        stream.until(daemon=True, quorum=True)
+    wait_for(lambda: web.get(STATUS).status == 200)
+
+
+def test_a_lost_majority_is_told_and_stale_reads_go_on(cluster, web):
+    with web.stream() as stream:
+        stream.until(quorum=True)
+        for node in ("n2", "n3"):
+            cluster.script("kill", node)
+        stream.until(daemon=True, quorum=False)
+        wait_for(lambda: web.get("/ready").json.get("code") == 5925)
+        assert web.get(f"{STATUS}?stale=true").json["quorum"] is False
+        cluster.script("start")
+        stream.until(quorum=True)
