@@ -357,7 +357,7 @@ INSTALLED  = $(PREFIX)/sbin/holdfastd $(PREFIX)/sbin/holdfast-monitor $(PREFIX)/
     $(addprefix $(FAULTS)/,$(FAULTS_PARTS) faults-shim.so cluster docker-compose.yml) \
     $(addprefix $(PYTHONDIR)/,$(PYTHON_PARTS))
 INSTALLED += $(PREFIX)/sbin/holdfast-web $(MANDIR)/man8/holdfast-web.8 $(UNITDIR)/holdfast-web.service \
-    $(PREFIX)/lib/sysusers.d/holdfast.conf
+    $(PREFIX)/lib/sysusers.d/holdfast.conf $(addprefix $(PREFIX)/lib/holdfast/alerts/,mail webhook)
 # What holdfast-faults works with: tests/faults, and of tests/chaos what is not for this tree only.
 FAULTS       = $(PREFIX)/lib/holdfast
 FAULTS_PARTS = $(patsubst tests/%,%,$(wildcard tests/faults/*.py) \
@@ -381,6 +381,7 @@ install-programs: build
 	$(call to,755,$(BUILD)/holdfastd,$(PREFIX)/sbin/holdfastd)
 	$(call to,755,$(BUILD)/holdfast-monitor,$(PREFIX)/sbin/holdfast-monitor)
 	$(call to,755,$(BUILD)/holdfast-web,$(PREFIX)/sbin/holdfast-web)
+	install -D -t $(DESTDIR)$(PREFIX)/lib/holdfast/alerts web/alerts/senders/*
 	$(call to,755,$(BUILD)/holdfast,$(PREFIX)/bin/holdfast)
 	$(foreach name,$(DRIVER_NAMES),$(call to,755,$(BUILD)/drivers/$(name),$(PREFIX)/lib/holdfast/drivers/$(name)) &&) true
 	$(call to,644,$(BUILD)/libclusapi.so,$(LIBDIR)/libclusapi.so.0)
@@ -419,7 +420,7 @@ uninstall:
 	rm -rf $(addprefix $(DESTDIR)$(PYTHONDIR)/holdfast,/__pycache__ /windll/__pycache__)
 	@rmdir $(DESTDIR)$(PREFIX)/include/clusapi $(DESTDIR)$(dir $(SAMPLE)) \
 	    $(addprefix $(DESTDIR)$(PYTHONDIR)/holdfast,/windll /) \
-	    $(addprefix $(DESTDIR)$(FAULTS),/faults /chaos /drivers /) 2>/dev/null || true
+	    $(addprefix $(DESTDIR)$(FAULTS),/faults /chaos /drivers /alerts /) 2>/dev/null || true
 
 # `make deb`: five Debian packages in build/deb.
 deb:

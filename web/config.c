@@ -9,6 +9,7 @@
 #include "base/config_text.h"
 #include "base/error.h"
 #include "base/memory.h"
+#include "base/scan.h"
 
 /* A setter returns NULL, or what the value must be. */
 typedef const char *(*setter)(const char *value, void *field);
@@ -70,6 +71,23 @@ static const char *set_recheck(const char *value, void *field)
                                                                          : "0 to 3600 seconds";
 }
 
+static const char *set_severity(const char *value, void *field)
+{
+    if (strcmp(value, "critical") == 0 || strcmp(value, "warning") == 0 ||
+        strcmp(value, "notice") == 0)
+        return set_text(value, field);
+    return "critical, warning or notice";
+}
+
+static const char *set_ms(const char *value, void *field)
+{
+    uint32_t *ms = field;
+
+    return scan_u32(&value, ms) && *value == '\0' && *ms >= 100 && *ms <= 3600000
+               ? NULL
+               : "a number of milliseconds from 100 to 3600000";
+}
+
 #define FIELD(name) offsetof(struct web_config, name)
 static const struct key {
     const char *section, *name;
@@ -91,6 +109,10 @@ static const struct key {
     {"web", "login_socket", set_path, FIELD(login_socket), "/run/holdfast-web-login.sock"},
     {"web", "recheck_s", set_recheck, FIELD(recheck_s), "30"},
     {"web", "anonymous", set_role, FIELD(anonymous), "none"},
+    {"web", "alert_folder", set_path, FIELD(alert_folder), "/etc/holdfast/alert.d"},
+    {"web", "alert_severity", set_severity, FIELD(alert_severity), "warning"},
+    {"web", "alert_delay_ms", set_ms, FIELD(alert_delay_ms), "20000"},
+    {"web", "alert_timeout_ms", set_ms, FIELD(alert_timeout_ms), "30000"},
 };
 enum { KEY_COUNT = sizeof keys / sizeof keys[0] };
 
@@ -210,7 +232,7 @@ uint32_t web_config_load(const char *path, FILE *errors, struct web_config *ret)
 void web_config_release(struct web_config *c)
 {
     for (unsigned i = 0; i < KEY_COUNT; i++)
-        if (keys[i].set == set_text || keys[i].set == set_path)
+        if (keys[i].set == set_text || keys[i].set == set_path || keys[i].set == set_severity)
             free(*(char **)((char *)c + keys[i].field));
     *c = (struct web_config){0};
 }

@@ -27,6 +27,9 @@ struct web_config {
     char *login_socket;       /* Where a holdfast-web that is not root finds its helper. */
     unsigned recheck_s;       /* The account of a session is checked again after this time. */
     enum role anonymous;      /* The role of a visitor who is not logged in. */
+    char *alert_folder;
+    char *alert_severity; /* The least that is told: critical, warning or notice. */
+    uint32_t alert_delay_ms, alert_timeout_ms;
 };
 
 /* Read the file. Returns 0 with a configuration to release, or an error code after writing each

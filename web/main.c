@@ -12,6 +12,7 @@
 #include "base/config_text.h"
 #include "base/log.h"
 #include "base/version.h"
+#include "web/alerts/alerts.h"
 #include "web/changes.h"
 #include "web/door.h"
 #include "web/link.h"
@@ -20,13 +21,14 @@ enum { EXIT_USAGE = 2, SWEEP_MS = 500, STOP_MS = 5000, STOP_LOOK_MS = 10 };
 enum { MAPPED_FROM_BYTES = 128 << 10 };
 
 static const char usage[] =
-    "Usage: holdfast-web [--config FILE] [--check] [--log-format FORMAT]\n"
+    "Usage: holdfast-web [--config FILE] [--check | --test-alerts] [--log-format FORMAT]\n"
     "\n"
     "Serves the console, the REST API and the metrics of this node over HTTPS. The\n"
     "settings are in the section [web] of the configuration file.\n"
     "\n"
     "  --config FILE  the configuration file; default " CONFIG_DEFAULT "\n"
     "  --check        check the settings and the certificate, and end\n"
+    "  --test-alerts  give a test alert to each program of the alerts' folder, and end\n"
     "  --log-format FORMAT  text, json or journal, instead of log_format of the file\n"
     "  --version      print the version\n"
     "  --help         print this text\n"
@@ -101,8 +103,10 @@ static int run_parts(struct web *web, struct door *door, struct certificate *cer
     web->link = link_new(web->config->socket);
     web->changes = changes_new(web->link);
 
+    struct alerts *alerts = alerts_new(web);
     int status = serve(web, door, certificate, signals);
 
+    alerts_free(alerts);
     changes_free(web->changes);
     link_free(web->link);
     web_login_free(web->login);
@@ -150,8 +154,19 @@ static int check(const struct web_config *config, const struct names *names)
     return EXIT_SUCCESS;
 }
 
+static int test_alerts(const struct web_config *config, const struct names *names)
+{
+    struct web web = {.config = config, .names = names, .link = link_new(config->socket)};
+    bool good = alerts_test(&web);
+
+    link_free(web.link);
+    return good ? EXIT_SUCCESS : EXIT_FAILURE;
+}
+
+typedef int (*task)(const struct web_config *config, const struct names *names);
+
 /* `log_format` is that of the arguments, or NULL. */
-static int start(const char *path, bool only_check, const enum log_format *log_format)
+static int start(const char *path, task perform, const enum log_format *log_format)
 {
     struct web_config config;
     struct names names;
@@ -161,7 +176,7 @@ static int start(const char *path, bool only_check, const enum log_format *log_f
     log_set_format(log_format != NULL ? *log_format : config.log_format);
     log_open(NULL, config.node, LOG_INFO_);
     names_init(&names, &config);
-    int status = only_check ? check(&config, &names) : run(&config, &names);
+    int status = perform(&config, &names);
     names_release(&names);
     log_close();
     web_config_release(&config);
@@ -173,6 +188,7 @@ int main(int argc, char **argv)
     static const struct option options[] = {
         {"config", required_argument, NULL, 'c'},
         {"check", no_argument, NULL, 'k'},
+        {"test-alerts", no_argument, NULL, 'a'},
         {"log-format", required_argument, NULL, 'F'},
         {"version", no_argument, NULL, 'V'},
         {"help", no_argument, NULL, 'h'},
@@ -181,7 +197,8 @@ int main(int argc, char **argv)
     const char *path = CONFIG_DEFAULT;
     char version[VERSION_BYTES_MAX + 1];
     enum log_format log_format;
-    bool only_check = false, format_given = false;
+    task perform = run;
+    bool format_given = false;
 
     for (int option; (option = getopt_long(argc, argv, "c:h", options, NULL)) != -1;) {
         switch (option) {
@@ -189,7 +206,10 @@ int main(int argc, char **argv)
             path = optarg;
             break;
         case 'k':
-            only_check = true;
+            perform = check;
+            break;
+        case 'a':
+            perform = test_alerts;
             break;
         case 'F':
             format_given = log_format_parse(optarg, &log_format);
@@ -213,5 +233,5 @@ int main(int argc, char **argv)
         fprintf(stderr, "holdfast-web: unknown argument %s\n%s", argv[optind], usage);
         return EXIT_USAGE;
     }
-    return start(path, only_check, format_given ? &log_format : NULL);
+    return start(path, perform, format_given ? &log_format : NULL);
 }

@@ -76,7 +76,7 @@ class Web:
         self.url = f"https://127.0.0.1:{self.port}"
         self.socket = cluster.socket(node) if cluster else self.dir / "api.sock"
         self.settings = {"listen": f"127.0.0.1:{self.port}", "data": self.dir, "anonymous": "full",
-                         **settings}
+                         "alert_folder": self.dir / "alert.d", **settings}
         self.wrapper, self.env, self.process = [], None, None
         self.tls = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
         self.tls.check_hostname, self.tls.verify_mode = False, ssl.CERT_NONE

@@ -1,0 +1,254 @@
+"""Alerts out: what begins and ends to need care reaches the programs of alert.d."""
+
+import contextlib
+import email
+import email.policy
+import http.server
+import json
+import os
+import pathlib
+import subprocess
+import threading
+
+import pytest
+from console import Web, WebCluster
+from harness import BIN, Cluster, wait_for
+
+SENDERS = pathlib.Path(__file__).resolve().parents[2] / "web" / "alerts" / "senders"
+NODES = ("n1", "n2", "n3")
+
+
+class Mailbox:
+    """A folder of programs, and what they were told."""
+
+    def __init__(self, base):
+        self.folder, self.file = base / "alert.d", base / "told"
+        self.folder.mkdir()
+        self.file.touch()
+        self.note = f"cat >>{self.file}"
+
+    def program(self, name, body):
+        draft = self.folder / ".draft"
+        draft.write_text(f"#!/bin/sh\n{body}\n")
+        draft.chmod(0o755)
+        draft.rename(self.folder / name)
+
+    def told(self, **fields):
+        lines = self.file.read_text().split("\n")[:-1]
+        return [m for m in map(json.loads, lines) if fields.items() <= m.items()]
+
+    def wait(self, count=1, **fields):
+        wait_for(lambda: len(self.told(**fields)) >= count, 90, describe=self.told)
+        return self.told(**fields)[0]
+
+    def web(self, cluster, node, **settings):
+        return Web(cluster, node, alert_folder=self.folder, **{"alert_delay_ms": 100, **settings})
+
+
+@pytest.fixture
+def box(tmp_path):
+    return Mailbox(tmp_path)
+
+
+@contextlib.contextmanager
+def tellers(box, cluster, nodes=NODES, **settings):
+    with contextlib.ExitStack() as stack:
+        yield {n: stack.enter_context(box.web(cluster, n, **settings)) for n in nodes}
+
+
+@contextlib.contextmanager
+def failed(cluster, name):
+    """The group `name` is Failed within the block."""
+    cluster.cli("n1", "group", "create", name)
+    cluster.cli("n1", "resource", "create", f"{name}/{name}-job", "--type", "dummy",
+                "FailOnline=1", "RestartAction=0")
+    cluster.cli("n1", "group", "online", name, "--wait", check=False)
+    try:
+        yield
+    finally:
+        cluster.cli("n1", "group", "offline", name, "--wait")
+
+
+def states(box, name):
+    return [m["state"] for m in box.told(names=[name])]
+
+
+def test_three_nodes_tell_each_beginning_and_end_once_and_one_at_a_time(cluster, box, tmp_path):
+    box.program("note", f"mkdir {tmp_path}/busy || : >{tmp_path}/overlap; sleep 0.2; {box.note}; "
+                        f"rmdir {tmp_path}/busy")
+    with tellers(box, cluster):
+        with failed(cluster, "a<b>"), failed(cluster, "bücher"):
+            first = box.wait(names=["a<b>"])
+            box.wait(names=["bücher"])
+        last = box.wait(names=["a<b>"], state="ends")
+        box.wait(names=["bücher"], state="ends")
+    assert states(box, "a<b>") == states(box, "bücher") == ["begins", "ends"]
+    assert not (tmp_path / "overlap").exists()
+    assert (first["kind"], first["severity"], first["cluster"]) == \
+        ("group-failed", "critical", cluster.rpc("n1").call("cluster.get")["name"])
+    assert first["id"] == last["id"] and "a<b>" in first["title"] and first["advice"]
+    assert first["url"].startswith("https://127.0.0.1:")
+
+
+def test_another_node_goes_on_for_one_that_dies_while_it_tells(cluster, box, tmp_path):
+    box.program("note", f"{box.note}; [ $HOLDFAST_NODE != n1 ] || kill -KILL $PPID")
+    with failed(cluster, "orphan"):
+        with box.web(cluster, "n1", alert_timeout_ms=3000) as dying:
+            lost = box.wait(names=["orphan"])
+            assert dying.process.wait(60) == -9
+            dying.process = None
+        with box.web(cluster, "n2") as second:
+            assert box.wait(names=["orphan"], node="n2")["id"] == lost["id"]
+            wait_for(lambda: "told to" in second.log.read_text())
+    with box.web(cluster, "n2"):  # The end is not lost while nobody is there to tell it.
+        assert box.wait(names=["orphan"], state="ends")["id"] == lost["id"]
+
+
+def test_an_alert_that_no_program_takes_is_tried_again_and_others_pass_it(cluster, box, tmp_path):
+    box.program("note", f"""case $HOLDFAST_TITLE in *stuck*)
+                            [ -e {tmp_path}/mended ] || {{ echo no route to host; exit 3; }} esac
+                            {box.note}""")
+    with box.web(cluster, "n1") as web:
+        with failed(cluster, "stuck"), failed(cluster, "passes"):
+            box.wait(names=["passes"])
+            wait_for(lambda: "exited with status 3: no route to host" in web.log.read_text())
+            assert not states(box, "stuck")
+            (tmp_path / "mended").touch()
+            box.wait(names=["stuck"], state="begins")
+        box.wait(names=["stuck"], state="ends")
+        box.wait(names=["passes"], state="ends")
+
+
+def test_what_is_over_within_the_delay_or_only_a_notice_is_not_told(cluster, box, tmp_path):
+    box.program("note", box.note)
+    with box.web(cluster, "n1", alert_delay_ms=3600000), box.web(cluster, "n2"):
+        cluster.cli("n1", "node", "pause", "n3")
+        with failed(cluster, "brief"):
+            box.wait(names=["brief"])
+        box.wait(names=["brief"], state="ends")
+    assert not box.told(node="n1") and not box.told(kind="node-paused")
+    with box.web(cluster, "n1", alert_severity="notice"):
+        box.wait(kind="node-paused")
+        cluster.cli("n1", "node", "resume", "n3")
+        box.wait(kind="node-paused", state="ends")
+
+
+def test_without_a_majority_each_node_tells_for_itself_and_nothing_seems_over(box):
+    box.program("note", box.note)
+    with WebCluster(lease_ms=None) as cluster, tellers(box, cluster, ("n1", "n2")):
+        with failed(cluster, "db"):
+            box.wait(names=["db"])
+            cluster.script("kill", "n3")
+            box.wait(kind="node-down", names=["n3"])
+            cluster.script("kill", "n2")
+            box.wait(kind="no-quorum", node="n1")
+            assert "n2" in box.wait(kind="daemon-gone", node="n2")["title"]
+            assert not box.told(kind="node-down", names=["n3"], state="ends")
+            cluster.script("start", "n2")
+            cluster.script("start", "n3")
+            box.wait(kind="daemon-gone", node="n2", state="ends")
+            box.wait(kind="no-quorum", node="n1", state="ends")
+            box.wait(kind="node-down", names=["n3"], state="ends")
+
+
+def test_alerts_go_out_although_the_registry_cannot_keep_them(cluster, box):
+    box.program("note", box.note)
+    cluster.cli("n1", "registry", "set", "Holdfast\\Alerts", "Turn", "damaged")
+    try:
+        with box.web(cluster, "n1") as web:
+            with failed(cluster, "alone"):
+                box.wait(names=["alone"])
+            box.wait(names=["alone"], state="ends")
+            assert "is damaged" in web.log.read_text()
+    finally:
+        cluster.cli("n1", "registry", "delete", "Holdfast")
+    assert states(box, "alone") == ["begins", "ends"]
+
+
+@pytest.mark.skipif(os.geteuid() != 0, reason="mounts a tmpfs")
+@pytest.mark.skipif(not os.environ.get("HOLDFAST_TEST_LONG"), reason="long: make test-web")
+def test_a_cluster_whose_disk_is_full_says_so(box):
+    def write_until_told():
+        cluster.cli("n1", "registry", "set", "key", "value", "x" * 100000, check=False)
+        return box.told(kind="read-only")
+
+    box.program("note", box.note)
+    with Cluster(1, small_disks=96) as cluster, box.web(cluster, "n1"):
+        filler = cluster.dir / "n1" / "filler"
+        with contextlib.suppress(OSError), filler.open("wb", 0) as file:
+            while file.write(bytes(1 << 20)):
+                pass
+        wait_for(write_until_told, 120)
+        filler.unlink()
+        box.wait(kind="read-only", state="ends")
+
+
+def try_alerts(box, env=None, **settings):
+    web = box.web(None, "n1", **settings)
+    try:
+        web.write_config()
+        return subprocess.run([BIN / "holdfast-web", "--config", web.config, "--test-alerts"],
+                              capture_output=True, text=True, timeout=120, check=False, env=env)
+    finally:
+        web.__exit__(None, None, None)
+
+
+def test_a_program_that_hangs_is_ended_with_its_children_and_the_next_one_runs(box, tmp_path):
+    os.mkfifo(tmp_path / "held")
+    box.program("1-hangs", f"sleep 1000 >{tmp_path}/held & exec yes")
+    box.program("2-note", box.note)
+    box.program("2-note~", box.note)
+    (box.folder / "3-forgotten").write_text("#!/bin/sh\n")
+    held = os.open(tmp_path / "held", os.O_RDONLY | os.O_NONBLOCK)
+    done = try_alerts(box, alert_timeout_ms=2000)
+
+    def is_closed():
+        with contextlib.suppress(BlockingIOError):
+            return os.read(held, 1) == b""
+    wait_for(is_closed)
+    os.close(held)
+    assert done.returncode == 1 and "1-hangs did not end within 2" in done.stderr
+    assert "3-forgotten is left out" in done.stderr
+    assert len(box.told(kind="test")) == 1
+
+
+def test_a_test_without_programs_fails(box):
+    done = try_alerts(box)
+    assert done.returncode == 1 and f"no program in {box.folder}" in done.stderr
+
+
+def test_the_mail_has_what_is_wrong_and_what_to_do(tmp_path):
+    sendmail = tmp_path / "sendmail"
+    sendmail.write_text(f'#!/bin/sh\necho "$@" >{tmp_path}/to; cat >{tmp_path}/mail\n')
+    sendmail.chmod(0o755)
+    alert = {"STATE": "begins", "SEVERITY": "critical", "ID": "x@1", "CLUSTER": "shop",
+             "TITLE": "bücher has failed\nBcc: x@example.org", "TEXT": "it exited", "URL": "u",
+             "DOES": "tries again", "ADVICE": "read its log", "NODE": "n1"}
+    subprocess.run([SENDERS / "mail", "a@example.org", "b@example.org"], check=True,
+                   env={"PATH": f"{tmp_path}:/usr/bin:/bin",
+                        **{f"HOLDFAST_{k}": v for k, v in alert.items()}})
+    mail = email.message_from_bytes((tmp_path / "mail").read_bytes(), policy=email.policy.default)
+    assert mail["Subject"].startswith("[shop] critical: bücher has failed") and not mail["Bcc"]
+    assert "Holdfast tries again" in mail.get_content() and "read its log" in mail.get_content()
+    assert (tmp_path / "to").read_text() == "-i -- a@example.org b@example.org\n"
+
+
+@pytest.mark.parametrize("status", [204, 403])
+def test_the_webhook_posts_the_alert_and_fails_if_that_is_refused(box, status):
+    posted = []
+
+    class Hook(http.server.BaseHTTPRequestHandler):
+        def do_POST(self):
+            posted.append(json.loads(self.rfile.read(int(self.headers["Content-Length"]))))
+            self.send_response(status)
+            self.end_headers()
+
+    with http.server.HTTPServer(("127.0.0.1", 0), Hook) as server:
+        threading.Thread(target=server.serve_forever, args=(0.05,)).start()
+        try:
+            box.program("hook", f"exec {SENDERS}/webhook http://127.0.0.1:{server.server_port}/")
+            done = try_alerts(box, env={"PATH": os.environ["PATH"]})
+        finally:
+            server.shutdown()
+    assert (done.returncode == 0) == (status == 204), done.stderr
+    assert [m["kind"] for m in posted] == ["test"]

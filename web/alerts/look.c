@@ -1,0 +1,130 @@
+#include "web/alerts/look.h"
+
+#include <stdlib.h>
+#include <unistd.h>
+
+#include "base/clock.h"
+#include "base/error.h"
+#include "base/memory.h"
+#include "definition/tree.h"
+#include "net/msgpack.h"
+#include "web/config.h"
+#include "web/link.h"
+
+#define DAEMON_GONE "daemon-gone"
+#define NO_QUORUM "no-quorum"
+
+void look_memory_release(struct look_memory *m)
+{
+    free(m->cluster);
+    m->cluster = NULL;
+}
+
+/* Read this node's own copy. `name` may be NULL. */
+static uint32_t ask(const struct web *web, const char *method, const char *name, struct arena *a,
+                    const struct value **ret, const char **ret_message)
+{
+    struct bytes params = BYTES_INIT;
+    struct msgpack_sink m;
+
+    msgpack_sink_init(&m, &params);
+    sink_map(&m.sink, name != NULL ? 2 : 1);
+    sink_kv_bool(&m.sink, "stale", true);
+    if (name != NULL)
+        sink_kv_str(&m.sink, "name", name);
+    uint32_t code = link_call(web->link, NULL, method, &params, LINK_READ_MS, a, ret, ret_message);
+    bytes_release(&params);
+    return code;
+}
+
+/* Get the page's address: by the first of `[web] hosts`, or `listen`, or the machine's name. */
+static const char *page_url(const struct web_config *config, struct arena *a)
+{
+    struct address at = config->listen;
+    char text[300];
+
+    if (config->hosts != NULL)
+        snprintf(at.host, sizeof at.host, "%.*s", (int)strcspn(config->hosts, " \t,"),
+                 config->hosts);
+    else if (strcmp(at.host, "0.0.0.0") == 0 || strcmp(at.host, "::") == 0)
+        gethostname(at.host, sizeof at.host - 1);
+    return arena_printf(a, "https://%s/", address_format(&at, text, sizeof text));
+}
+
+static bool is_severe_enough(const struct value *item, const char *least)
+{
+    const char *severity = tree_text_at(item, "severity");
+
+    if (strcmp(least, "notice") == 0 || strcmp(severity, "critical") == 0)
+        return true;
+    return strcmp(severity, least) == 0;
+}
+
+void look_take(const struct web *web, struct look_memory *m, struct arena *a, struct look *ret)
+{
+    const struct web_config *config = web->config;
+    const struct value *answer = NULL;
+    const char *why = "", *cluster;
+    struct look l = {.items = TREE_ARRAY};
+
+    bool has_daemon = ask(web, "cluster.attention", NULL, a, &answer, &why) == 0;
+    if (has_daemon && value_get_str(value_get(answer, "copy"), "cluster", SIZE_MAX, &cluster)) {
+        look_memory_release(m);
+        m->cluster = xstrdup(cluster);
+    }
+    l.teller = (struct teller){m->cluster, config->node, page_url(config, a),
+                               has_daemon ? value_number(answer, "index") : 0, clock_wall_ms()};
+    if (!has_daemon) {
+        const char *title = arena_printf(a, "the daemon of %s does not answer", config->node);
+
+        tree_append(a, &l.items,
+                    message_own_item(a, &l.teller, DAEMON_GONE, "critical", title, why));
+        *ret = l;
+        return;
+    }
+    struct value all = tree_array_at(answer, "items");
+    for (uint32_t i = 0; i < all.len; i++)
+        if (is_severe_enough(&all.items[i], config->alert_severity))
+            tree_append(a, &l.items, all.items[i]);
+    l.is_whole = l.has_quorum = value_is_true(answer, "quorum");
+    if (!l.has_quorum)
+        look_narrow(&l, a);
+    *ret = l;
+}
+
+void look_narrow(struct look *l, struct arena *a)
+{
+    struct value own = TREE_ARRAY;
+
+    for (uint32_t i = 0; i < l->items.len; i++)
+        if (look_is_own(tree_text_at(&l->items.items[i], "key")))
+            tree_append(a, &own, l->items.items[i]);
+    l->items = own;
+    l->is_whole = false;
+}
+
+bool look_is_own(const char *key)
+{
+    return strcmp(key, DAEMON_GONE) == 0 || strcmp(key, NO_QUORUM) == 0 ||
+           strcmp(key, "read-only") == 0;
+}
+
+bool look_can_miss(const struct look *l, const char *key)
+{
+    if (strcmp(key, DAEMON_GONE) == 0)
+        return true;
+    return look_is_own(key) ? l->has_quorum : l->is_whole;
+}
+
+bool look_node_is_gone(const struct web *web, const char *name)
+{
+    struct arena a = {0};
+    const struct value *node;
+    const char *why;
+    uint32_t code = ask(web, "node.get", name, &a, &node, &why);
+    bool is_gone = code == 0 ? value_is_str(value_get(node, "state"), "Down")
+                             : code == ERROR_CLUSTER_NODE_NOT_FOUND;
+
+    arena_release(&a);
+    return is_gone;
+}

@@ -1,0 +1,24 @@
+/* The messages that the programs get: docs/alerts.md has their fields. Pure; results are in the
+ * arena, and borrow from the arguments. */
+#ifndef HOLDFAST_WEB_ALERTS_MESSAGE_H
+#define HOLDFAST_WEB_ALERTS_MESSAGE_H
+
+#include "base/value.h"
+
+/* Who tells, and when. */
+struct teller {
+    const char *cluster; /* NULL: not known, since the daemon has never answered. */
+    const char *node, *url;
+    uint64_t index, time_ms;
+};
+
+/* Get the message that `item`, of cluster.attention or an earlier message, is in `state`. */
+struct value message_of(struct arena *a, const struct teller *t, const char *id, const char *state,
+                        const struct value *item);
+/* Get a copy of `message` for the ledger. */
+struct value message_marked(struct arena *a, const struct value *message, bool delivered);
+/* Get an item like those of cluster.attention, about the teller's node. Its key is `kind`. */
+struct value message_own_item(struct arena *a, const struct teller *t, const char *kind,
+                              const char *severity, const char *title, const char *text);
+
+#endif
