@@ -30,7 +30,8 @@ static bool is_same_origin(struct exchange *x, const char *host)
 
 static bool type_is_allowed(struct exchange *x)
 {
-    static const char *const allowed[] = {"application/json", "application/merge-patch+json"};
+    static const char *const allowed[] = {"application/json", "application/merge-patch+json",
+                                          "application/toml"};
     const char *type = http_header(x, "Content-Type");
     const char *length = http_header(x, "Content-Length");
 

@@ -6,7 +6,7 @@
  * sent when the handler has returned. Every text that these functions return lives in `x->arena`.
  *
  * Before a handler runs, the request has passed web/guard.h: its Host is this server, and if its
- * method is not GET, it comes from the same origin and its body is declared as JSON. */
+ * method is not GET, it comes from the same origin and its body is declared as JSON or TOML. */
 #ifndef HOLDFAST_WEB_HTTP_H
 #define HOLDFAST_WEB_HTTP_H
 

@@ -129,6 +129,8 @@ def walk_cluster(api, change, cluster, agent):
         assert api.get(path)["properties"]["Description"] == "walked"
         assert not api("PATCH", path, described).json["changed"]
     change("POST", f"/networks/{quoted(network['name'])}/rename", {"new_name": "inside"})
+    api("POST", "/definition/plan", api.get("/definition"))
+    change("PUT", "/definition", {"group": {"defined": {}}})
     api("POST", "/cluster/update-level")
     api("POST", "/whatif", {"steps": [{"method": "node.down", "name": "n1"}]})
 

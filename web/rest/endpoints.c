@@ -47,6 +47,15 @@ static const struct endpoint endpoints[] = {
     POST("/cluster/update-level", "updateLevel", "cluster.update_level",
          "Raise the functional level"),
 
+    GET("/definition", "getDefinition", "cluster.get", "All that the cluster is to have",
+        "Definition", .serve = rest_read_definition, .traits = ENDPOINT_TAGGED | ENDPOINT_TOML),
+    ASK("/definition/plan", "planDefinition", "whatif.run", "What applying a definition would do",
+        "Made", .serve = rest_make_definition, .body = "Definition", OPTION(BOOL, "delete"),
+        .traits = ENDPOINT_TOML),
+    ROW("PUT", "/definition", "applyDefinition", "cluster.set", "Apply a definition",
+        .answer = "Made", .serve = rest_make_definition, .body = "Definition",
+        OPTION(BOOL, "delete"), .traits = ENDPOINT_OPERATES | ENDPOINT_TAGGED | ENDPOINT_TOML),
+
     GET("/nodes", "listNodes", "node.list", "All nodes", "[Node]"),
     GET("/nodes/{name}", "getNode", "node.get", "A node", "Node", TAGGED),
     PATCH("/nodes/{name}", "setNode", "node.set", "Set properties of a node"),

@@ -17,6 +17,8 @@ static const struct meaning {
     {"node.resume", "flags", NULL, "Bring back: 0 nothing, 1 what was drained, 2 by policy."},
     {"resource.logs", "after", NULL, "`next` of the last answer: only what is new."},
     {"events.list", "since", NULL, "Only events with a higher index."},
+    {"cluster.set", "delete", NULL, "Delete what is `absent`, and resources that a group lacks."},
+    {"whatif.run", "delete", NULL, "Plan as for a PUT with `delete`."},
     {NULL, "flags", NULL, "The flags of the Windows call: see semantics.md."},
     {NULL, "instructions", "map", "How to do it, by type of resource: {\"process\": \"kill\"}."},
     {NULL, "properties", NULL, "Numbers, texts or lists of texts, by name: see properties.md."},
@@ -118,6 +120,12 @@ static struct value content(struct arena *a, const char *type, struct value sche
     return tree_map_of(a, type, tree_map_of(a, "schema", schema));
 }
 
+static void add_toml(struct arena *a, const struct endpoint *e, struct value *contents)
+{
+    if ((e->traits & ENDPOINT_TOML) != 0)
+        tree_put(a, contents, REST_TOML, tree_map_of(a, "schema", schema_of_type(a, "text")));
+}
+
 /* Get the Request Body Object; nil if the endpoint takes no body. */
 static struct value request_body(struct arena *a, const struct endpoint *e)
 {
@@ -139,7 +147,9 @@ static struct value request_body(struct arena *a, const struct endpoint *e)
     }
     if (required.len > 0)
         tree_put(a, &schema, "required", required);
-    struct value body = tree_map_of(a, "content", content(a, "application/json", schema));
+    struct value contents = content(a, "application/json", schema);
+    add_toml(a, e, &contents);
+    struct value body = tree_map_of(a, "content", contents);
     tree_put(a, &body, "required", tree_bool(e->body != NULL || required.len > 0));
     return body;
 }
@@ -169,6 +179,8 @@ static struct value response_of_read(struct arena *a, const struct endpoint *e)
 {
     struct value contents = json_of(a, e->answer);
 
+    if (e->body == NULL)
+        add_toml(a, e, &contents);
     if ((e->traits & ENDPOINT_STREAMS) != 0)
         tree_put(a, &contents, "text/event-stream",
                  tree_map_of(a, "schema", schema_of_type(a, "text")));

@@ -91,7 +91,9 @@ static bool read_query(struct rest *r)
 
 static bool read_body(struct rest *r)
 {
-    r->body = http_body_json(r->x);
+    static const struct value empty = {.type = VALUE_MAP};
+
+    r->body = rest_body_is_toml(r) ? &empty : http_body_json(r->x);
     if (r->body == NULL)
         return false;
     if (r->body->type != VALUE_MAP)

@@ -81,15 +81,7 @@ static void apply(struct rest *r, struct remote *remote, struct planned *p, cons
     }
     if (applies && changes && ((r->expect != 0 && !claim(r, p, t)) || !planned_apply(remote, p)))
         return;
-    if (!rest_tell_index(r))
-        return;
-    struct value document = planned_document(r->arena, p, applies);
-    tree_put(r->arena, &document, "changed", tree_bool(changes));
-    tree_put(r->arena, &document, "warnings", r->warnings);
-    if (r->begun != NULL)
-        rest_answer_begun(r, r->begun, &document);
-    else
-        http_answer_json(r->x, applies && creates(&p->plan, t) ? 201 : 200, &document);
+    rest_answer_planned(r, p, applies, applies && creates(&p->plan, t) ? 201 : 200);
 }
 
 void rest_put_group(struct rest *r)

@@ -34,6 +34,9 @@ bool rest_read_request(struct rest *r, const struct value *in_path);
 /* Answer with 400. */
 #define REST_REFUSE(r, ...) (http_problem((r)->x, 400, ERROR_INVALID_PARAMETER, __VA_ARGS__), false)
 
+/* Return whether the body is TOML, which its endpoint reads by itself. (definition.c) */
+bool rest_body_is_toml(const struct rest *r);
+
 /* Replace what JSON cannot say in the map `params` of a call to `m`: hexadecimal texts and
  * instructions become bytes, also within steps. (decode.c) */
 bool rest_decode(struct rest *r, const struct method *m, struct value *params);
@@ -64,6 +67,8 @@ void rest_tell_tag(struct rest *r, uint64_t index);
 bool rest_goes_on(const struct value *reply);
 /* Answer with 202, `body`, and the place of the operation that `reply` has begun. (change.c) */
 void rest_answer_begun(struct rest *r, const struct value *reply, const struct value *body);
+/* Answer with the plan `p`: with 202 if a step has begun an operation. (definition.c) */
+void rest_answer_planned(struct rest *r, const struct planned *p, bool applied, unsigned status);
 
 /* -------------------------------------------------------------------- handlers */
 
@@ -77,5 +82,7 @@ void rest_events(struct rest *r);
 void rest_put_group(struct rest *r);
 void rest_put_resource(struct rest *r);
 void rest_read_settings(struct rest *r);
+void rest_read_definition(struct rest *r);
+void rest_make_definition(struct rest *r);
 
 #endif

@@ -13,6 +13,8 @@ const struct schema schemas[] = {
      "title,detail:text status,code:int ~type:text ~advice:text?"},
     {"Change", "A change that was accepted. With 202, `index` is the id of its operation.",
      "changed:bool code,index:int detail:text ~warning:text"},
+    {"Definition", "What a cluster is to have: see definitions.md.",
+     "~cluster:map ~fence,node,network,group:{map}"},
     {"Difference", "An object that is not as it is to be.",
      "action:create|change|delete|keep object,name:text group:text? settings:[map] "
      "at_next_start:bool"},

@@ -1,0 +1,88 @@
+/* The cluster's definition as a whole: export, plan and apply of docs/definitions.md. */
+#include <strings.h>
+
+#include "base/error.h"
+#include "web/rest/request.h"
+
+bool rest_body_is_toml(const struct rest *r)
+{
+    const char *type = http_header(r->x, "Content-Type");
+
+    return (r->endpoint->traits & ENDPOINT_TOML) != 0 && type != NULL &&
+           strncasecmp(type, REST_TOML, strlen(REST_TOML)) == 0;
+}
+
+void rest_read_definition(struct rest *r)
+{
+    const char *accept = http_header(r->x, "Accept");
+    struct remote remote = rest_remote(r);
+    struct bytes text = BYTES_INIT;
+    struct value tree;
+    uint64_t index;
+
+    if (!rest_tell_index(r) || !remote_export(&remote, NULL, 0, &tree, &index))
+        return;
+    rest_tell_tag(r, index);
+    http_add_header(r->x, "Vary", "Accept");
+    if (accept == NULL || strcasestr(accept, REST_TOML) == NULL) {
+        http_answer_json(r->x, 200, &tree);
+        return;
+    }
+    toml_write(&tree, &text);
+    http_answer_bytes(r->x, 200, REST_TOML, &text);
+}
+
+/* Return whether `v` has only what TOML can say. The planner would end a name at a NUL, and so
+ * mean another object. */
+static bool is_plain(const struct value *v)
+{
+    switch (v->type) {
+    case VALUE_STR:
+        return strlen(v->str) == v->len;
+    case VALUE_ARRAY:
+        for (uint32_t i = 0; i < v->len; i++)
+            if (!is_plain(&v->items[i]))
+                return false;
+        return true;
+    case VALUE_MAP:
+        for (uint32_t i = 0; i < v->len; i++)
+            if (!is_plain(&v->pairs[i].key) || !is_plain(&v->pairs[i].value))
+                return false;
+        return true;
+    default:
+        return v->type != VALUE_NIL && v->type != VALUE_REAL;
+    }
+}
+
+static bool plan_body(struct rest *r, struct remote *remote, struct planned *ret)
+{
+    *ret = (struct planned){.path = "the body", .approved_index = r->expect, .toml.root = *r->body};
+    if (!is_plain(r->body))
+        return REST_REFUSE(r, "a definition has no null, no fraction, and no NUL in a text");
+    return (!rest_body_is_toml(r) || planned_read(remote, ret, r->x->body, r->x->body_len)) &&
+           planned_make(remote, ret, value_is_true(&r->options, "delete"));
+}
+
+void rest_answer_planned(struct rest *r, const struct planned *p, bool applied, unsigned status)
+{
+    struct value document = planned_document(r->arena, p, applied);
+
+    if (!rest_tell_index(r))
+        return;
+    tree_put(r->arena, &document, "changed", tree_bool(p->plan.step_count > 0));
+    tree_put(r->arena, &document, "warnings", r->warnings);
+    if (r->begun != NULL)
+        rest_answer_begun(r, r->begun, &document);
+    else
+        http_answer_json(r->x, status, &document);
+}
+
+void rest_make_definition(struct rest *r)
+{
+    bool applies = r->method->does == CHANGES && !value_is_true(&r->options, "dry_run");
+    struct remote remote = rest_remote(r);
+    struct planned p;
+
+    if (plan_body(r, &remote, &p) && (!applies || planned_apply(&remote, &p)))
+        rest_answer_planned(r, &p, applies, 200);
+}
