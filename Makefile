@@ -643,7 +643,7 @@ notifications:
 # transcripts anew, ONLY=name plays some.
 SCENARIOS = $(sort $(wildcard tests/scenarios/*$(ONLY)*.txt))
 $(BUILD)/tests/play-scenarios: $(call objects,$(wildcard tests/scenarios/*.c) tests/groupmgr/tree.c) \
-                               $(GROUPMGR) $(BASE)
+                               $(call objects,$(wildcard node/stories/*.c)) $(GROUPMGR) $(BASE)
 	@$(if $(V),,echo "  LINK  $@")
 	$(Q)$(CC) $(LDFLAGS) -o $@ $^ $(LIBS_BASE)
 .PHONY: scenarios

@@ -9,11 +9,13 @@
 #include "base/memory.h"
 #include "consensus/history.h"
 #include "net/msgpack.h"
+#include "node/stories/chronicle.h"
 
 struct past {
     struct past_moment at;
     uint64_t limit;
     struct cluster *cluster; /* The state as far as the log has been read. */
+    struct chronicle *chronicle; /* Of `cluster`; NULL: not wanted. */
     bool overshot;           /* A command later than the moment was found. */
     uint64_t seen;           /* Index of the last command that was looked at after that one, */
     uint64_t seen_ms;        /* and the time that the cluster had then. */
@@ -33,6 +35,11 @@ static void replace(struct past *p, struct cluster *c)
     assert(c != NULL);
     cluster_free(p->cluster);
     p->cluster = c;
+    if (p->chronicle != NULL) {
+        chronicle_free(p->chronicle);
+        p->chronicle = chronicle_new();
+        chronicle_on_snapshot(p->chronicle, c);
+    }
     p->overshot = false;
     p->later = 0;
 }
@@ -106,6 +113,8 @@ static bool apply(struct past *p, uint64_t stamp_ms, const struct value *v, stru
         return look_on(p, stamp_ms);
     }
     cluster_apply(p->cluster, stamp_ms, &cmd, &reply);
+    if (p->chronicle != NULL)
+        chronicle_on_command(p->chronicle, p->cluster, &cmd);
     return true;
 }
 
@@ -167,33 +176,43 @@ static uint32_t judge(const struct past *p, char **ret_why)
     return 0; /* The cluster has had no command since. */
 }
 
-uint32_t past_read(const char *dir, struct past_moment at, uint64_t limit, struct cluster **ret,
-                   char **ret_why)
+/* Read the past into `p`. On error its cluster and chronicle are still to be freed. */
+static uint32_t read_into(struct past *p, const char *dir, char **ret_why)
 {
-    struct past p = {.at = at, .limit = limit};
     struct history_reader reader = {
-        .snapshot = on_snapshot, .empty = on_empty, .command = on_command, .data = &p};
+        .snapshot = on_snapshot, .empty = on_empty, .command = on_command, .data = p};
     uint32_t code;
 
     *ret_why = NULL;
-    if (at.index != UINT64_MAX && at.index > limit) {
-        *ret_why = xasprintf("the last command is %" PRIu64, limit);
+    if (p->at.index != UINT64_MAX && p->at.index > p->limit) {
+        *ret_why = xasprintf("the last command is %" PRIu64, p->limit);
         return ERROR_NOT_FOUND;
     }
     code = history_read(dir, &reader, ret_why);
-    if (code == 0 && p.later != 0) {
-        p.at = (struct past_moment){.index = p.later, .stamp_ms = UINT64_MAX};
+    if (code == 0 && p->later != 0) {
+        p->at = (struct past_moment){.index = p->later, .stamp_ms = UINT64_MAX};
         code = history_read(dir, &reader, ret_why);
     }
     if (code == 0)
-        code = judge(&p, ret_why);
-    else if (code == ERROR_NOT_FOUND && p.begins != 0)
-        code = too_early(&p, ret_why);
+        return judge(p, ret_why);
+    return code == ERROR_NOT_FOUND && p->begins != 0 ? too_early(p, ret_why) : code;
+}
+
+uint32_t past_read(const char *dir, struct past_moment at, uint64_t limit, struct cluster **ret,
+                   struct chronicle **ret_chronicle, char **ret_why)
+{
+    struct past p = {
+        .at = at, .limit = limit, .chronicle = ret_chronicle != NULL ? chronicle_new() : NULL};
+    uint32_t code = read_into(&p, dir, ret_why);
+
     if (code != 0) {
         cluster_free(p.cluster);
+        chronicle_free(p.chronicle);
         return code;
     }
     assert(p.cluster != NULL);
     *ret = p.cluster;
+    if (ret_chronicle != NULL)
+        *ret_chronicle = p.chronicle;
     return 0;
 }

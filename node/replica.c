@@ -12,6 +12,7 @@
 #include "base/memory.h"
 #include "base/text.h"
 #include "net/msgpack.h"
+#include "node/stories/chronicle.h"
 
 enum { MARKS_MAX = 64, RECALLED_MAX = 2 * NODES_MAX };
 
@@ -29,6 +30,7 @@ struct mark {
 
 struct replica {
     struct cluster *cluster;
+    struct chronicle *chronicle;
     struct replica_listener listener;
     struct recalled recalled[RECALLED_MAX];
     unsigned recalled_count;
@@ -52,6 +54,7 @@ struct replica *replica_new(const char *node_name, uint32_t self,
     struct replica *r = xcalloc(1, sizeof *r);
 
     r->cluster = cluster_new();
+    r->chronicle = chronicle_new();
     r->listener = *listener;
     r->self = self;
     replica_recall_name(r, self, node_name);
@@ -63,6 +66,7 @@ void replica_free(struct replica *r)
     if (r == NULL)
         return;
     cluster_free(r->cluster);
+    chronicle_free(r->chronicle);
     for (unsigned i = 0; i < r->recalled_count; i++)
         free(r->recalled[i].name);
     free(r);
@@ -71,6 +75,11 @@ void replica_free(struct replica *r)
 struct cluster *replica_cluster(const struct replica *r)
 {
     return r->cluster;
+}
+
+const struct chronicle *replica_chronicle(const struct replica *r)
+{
+    return r->chronicle;
 }
 
 uint64_t replica_origin(const struct replica *r)
@@ -376,6 +385,7 @@ static void apply_command(struct replica *r, uint64_t stamp_ms, const struct val
         r->listener.diverged("a committed command is not readable by this version",
                              r->listener.data);
     cluster_apply(r->cluster, stamp_ms, &cmd, &reply);
+    chronicle_on_command(r->chronicle, r->cluster, &cmd);
     if (cmd.kind == COMMAND_PULSE)
         r->pulse_in_entry = true;
     if (r->live)
@@ -467,6 +477,7 @@ struct cluster *replica_replace(struct replica *r, struct cluster *c)
     struct cluster *former = r->cluster;
 
     r->cluster = c;
+    chronicle_on_snapshot(r->chronicle, c);
     r->mark_count = 0;
     memset(r->marks, 0, sizeof r->marks);
     r->copies = (struct copies){0};

@@ -19,6 +19,7 @@
 #include "groupmgr/groupmgr.h"
 #include "node/copies.h"
 
+struct chronicle;
 struct replica;
 
 /* A command on its way through this node's log. Its owner embeds the struct, and keeps it until
@@ -57,6 +58,8 @@ struct replica *replica_new(const char *node_name, uint32_t self,
 void replica_free(struct replica *r);
 
 struct cluster *replica_cluster(const struct replica *r);
+/* Get the stories and older events that this copy has gone through. */
+const struct chronicle *replica_chronicle(const struct replica *r);
 /* A node's label in log lines, usually its name. For an evicted node the number follows the name,
  * since another node may have that name by now. If the name is not known, the label has only the
  * number. */

@@ -121,7 +121,7 @@ static void on_work(uv_work_t *work)
     struct survey *s = (struct survey *)work;
 
     s->code = past_read(s->config.raft_dir, (struct past_moment){UINT64_MAX, UINT64_MAX},
-                        UINT64_MAX, &s->state, &s->why);
+                        UINT64_MAX, &s->state, NULL, &s->why);
 }
 
 static void on_work_done(uv_work_t *work, int status)

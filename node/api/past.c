@@ -15,6 +15,7 @@
 #include "node/api/table.h"
 #include "node/past.h"
 #include "node/replica.h"
+#include "node/stories/chronicle.h"
 
 enum { PAST_EVENTS = 20 };
 
@@ -42,11 +43,12 @@ static uint64_t moment_ms(const struct past_query *q, const struct cluster *past
     return by_time ? q->at.stamp_ms : cluster_now_ms(past);
 }
 
-static void write_past(const struct past_query *q, struct cluster *past, struct sink *s)
+static void write_past(const struct past_query *q, struct cluster *past,
+                       const struct chronicle *chronicle, struct sink *s)
 {
     /* The view has no consensus and no executor: they would show the present leader and processes,
      * not those at the requested time. */
-    struct view v = {.cluster = past, .self = q->api->config.self};
+    struct view v = {.cluster = past, .self = q->api->config.self, .chronicle = chronicle};
 
     if (q->overview) {
         view_overview(&v, moment_ms(q, past), s);
@@ -69,13 +71,16 @@ static void on_work(uv_work_t *work)
 {
     struct past_query *q = (struct past_query *)work;
     struct cluster *past = NULL;
+    struct chronicle *chronicle = NULL;
     struct msgpack_sink m;
 
-    q->code = past_read(q->api->config.raft_dir, q->at, q->limit, &past, &q->why);
+    q->code = past_read(q->api->config.raft_dir, q->at, q->limit, &past,
+                        q->overview ? &chronicle : NULL, &q->why);
     msgpack_sink_init(&m, &q->answer);
     if (q->code == 0)
-        write_past(q, past, &m.sink);
+        write_past(q, past, chronicle, &m.sink);
     cluster_free(past);
+    chronicle_free(chronicle);
 }
 
 static void on_work_done(uv_work_t *work, int status)

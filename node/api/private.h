@@ -13,6 +13,7 @@
 #include "node/api/views.h"
 #include "node/api/work_queue.h"
 #include "node/loop_gap.h"
+#include "node/replica.h"
 
 enum {
     CALL_TIMEOUT_MS = 30000,
@@ -68,9 +69,19 @@ struct api {
 
 static inline struct view api_view(const struct api *a, struct cluster *cluster)
 {
-    return (struct view){cluster,        a->consensus,      a->config.executor, a->config.self,
-                         a->config.file, a->config.replica, a->config.exposure, a->config.marks,
-                         a->config.gap,  a->config.peers,   a->config.keyring,  a->config.aio_room};
+    return (struct view){.cluster = cluster,
+                         .consensus = a->consensus,
+                         .executor = a->config.executor,
+                         .self = a->config.self,
+                         .config = a->config.file,
+                         .replica = a->config.replica,
+                         .exposure = a->config.exposure,
+                         .marks = a->config.marks,
+                         .gap = a->config.gap,
+                         .peers = a->config.peers,
+                         .keyring = a->config.keyring,
+                         .aio_room = a->config.aio_room,
+                         .chronicle = replica_chronicle(a->config.replica)};
 }
 
 /* caller.c: write to the journal what the caller of `r` has tried, and how it ended. */

@@ -29,8 +29,9 @@ struct query {
     struct rpc_request *request;
     char name[NAME_BYTES_MAX + 1]; /* "" if none was given. */
     uint64_t since;
+    uint64_t before; /* Id of a story, or number of an event. */
     uint32_t limit;
-    uint64_t id;     /* Id of an operation. */
+    uint64_t id;     /* Id of an operation or story. */
     bool ended;      /* The operation may have ended. */
     bool candidates; /* Placement events come with their candidates. */
     char kind[16];   /* Kind of object that `name` names; "": any. */
@@ -151,6 +152,17 @@ uint32_t answer_events(const struct query *q, const struct view *v, struct sink 
 {
     view_events(v, q->since, q->limit, q->candidates, s);
     return 0;
+}
+
+uint32_t answer_stories(const struct query *q, const struct view *v, struct sink *s)
+{
+    view_stories(v, consensus_leader(v->consensus) != 0, q->before, q->limit, s);
+    return 0;
+}
+
+uint32_t answer_story(const struct query *q, const struct view *v, struct sink *s)
+{
+    return view_story(v, consensus_leader(v->consensus) != 0, q->id, s) ? 0 : ERROR_NOT_FOUND;
 }
 
 uint32_t answer_settings(const struct query *q, const struct view *v, struct sink *s)
@@ -288,7 +300,9 @@ static void query_finish(uint32_t code, void *data)
     if (code == 0) {
         rpc_reply(q->request, &result);
     } else {
-        if (message[0] == '\0' && code == ERROR_NOT_FOUND && q->name[0] == '\0')
+        if (message[0] == '\0' && q->method->answer == answer_story)
+            snprintf(message, sizeof message, "this node keeps no story %" PRIu64, q->id);
+        else if (message[0] == '\0' && code == ERROR_NOT_FOUND && q->name[0] == '\0')
             snprintf(message, sizeof message, "the operation has ended%s, or never existed",
                      q->ended ? " too long ago" : "");
         else if (message[0] == '\0')
@@ -337,6 +351,8 @@ static struct query *query_new(const struct request *r)
     if (value_get_str(params, "kind", sizeof q->kind - 1, &text))
         snprintf(q->kind, sizeof q->kind, "%s", text);
     value_get_uint(params, "since", &q->since);
+    q->before = UINT64_MAX;
+    value_get_uint(params, "before", &q->before);
     value_get_u32(params, "limit", &q->limit);
     for (const struct param *p = r->method->params; p->type != PARAM_END; p++)
         if (p->type == PARAM_NAME && value_get_str(params, p->name, NAME_BYTES_MAX, &text))

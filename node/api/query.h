@@ -25,6 +25,8 @@ uint32_t answer_operation(const struct query *q, const struct view *v, struct si
 uint32_t answer_agents(const struct query *q, const struct view *v, struct sink *s);
 uint32_t answer_fences(const struct query *q, const struct view *v, struct sink *s);
 uint32_t answer_events(const struct query *q, const struct view *v, struct sink *s);
+uint32_t answer_stories(const struct query *q, const struct view *v, struct sink *s);
+uint32_t answer_story(const struct query *q, const struct view *v, struct sink *s);
 uint32_t answer_why(const struct query *q, const struct view *v, struct sink *s);
 uint32_t answer_types(const struct query *q, const struct view *v, struct sink *s);
 uint32_t answer_invitations(const struct query *q, const struct view *v, struct sink *s);

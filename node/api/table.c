@@ -183,6 +183,9 @@ static const struct method methods[] = {
     CALL("events.follow", READ, READS, SERVE(follow), INTEGER("since"), INTEGER("after"),
          BOOL("candidates"), BOOL("registry")),
 
+    CALL("stories.list", READ, READS, ANSWER(stories), INTEGER("before"), INTEGER("limit")),
+    CALL("stories.get", READ, READS, ANSWER(story), NEEDS(INTEGER, "id")),
+
     CALL("why.get", READ, READS, ANSWER(why), NAME, TEXT("kind")),
 
     CALL("history.get", READ, READS, SERVE(past), INTEGER("index"), INTEGER("time_ms"),

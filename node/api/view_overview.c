@@ -16,6 +16,8 @@ enum { DETAILED_GROUPS_MAX = 60 };
  * answer. Groups that are merely busy get theirs last. */
 enum { RESOURCES_SHOWN_MAX = 2000 };
 
+enum { STORIES_SHOWN = 10 };
+
 struct tile {
     const struct group *group;
     struct standing standing;
@@ -291,7 +293,8 @@ void view_overview(const struct view *v, uint64_t now_ms, struct sink *s)
     }
     write_cards(&o, leader, s);
     write_tiles(&o, "unplaced", o.card_count, s);
-    sink_kv_array(s, "stories", 0);
+    sink_str(s, "stories");
+    view_stories(v, o.facts.quorum, UINT64_MAX, STORIES_SHOWN, s);
     free(o.tiles);
     attention_release(&o.attention);
     arena_release(&o.arena);

@@ -6,6 +6,7 @@
 #include "groupmgr/groupmgr.h"
 
 struct aio_room;
+struct chronicle;
 struct config;
 struct consensus;
 struct executor;
@@ -32,6 +33,7 @@ struct view {
     const struct peers *peers;
     const struct keyring *keyring;
     const struct aio_room *aio_room;
+    const struct chronicle *chronicle; /* Of `cluster`; NULL: there are only its kept events. */
 };
 
 /* How much of an object a list shows. */
@@ -94,6 +96,11 @@ void view_status(const struct view *v, struct sink *s);
 void view_attention(const struct view *v, struct sink *s);
 /* Write all that a console shows, as of the wall-clock time `now_ms`: docs/overview.md. */
 void view_overview(const struct view *v, uint64_t now_ms, struct sink *s);
+/* Write the newest `limit` stories whose id is below `before`, or one story with all its effects.
+ * view_story() returns false, and writes nothing, if the story is not kept. */
+void view_stories(const struct view *v, bool quorum, uint64_t before, uint32_t limit,
+                  struct sink *s);
+bool view_story(const struct view *v, bool quorum, uint64_t id, struct sink *s);
 /* Count all voters, and the voters that are up. A voter that the state does not know counts as not
  * up: it has never been up, or it was evicted and votes only until other nodes can. `down` marks
  * further nodes to treat as down, one bit per node in the order of cluster_next_node(). */

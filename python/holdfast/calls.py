@@ -86,6 +86,8 @@ KINDS = {
     "registry.read": Kind.READS,
     "registry.write": Kind.COMMAND,
     "events.list": Kind.READS,
+    "stories.list": Kind.READS,
+    "stories.get": Kind.READS,
     "why.get": Kind.READS,
     "history.get": Kind.READS,
     "whatif.run": Kind.READS,
@@ -604,6 +606,20 @@ class EventsCalls(Family[Read, Changed]):
         })
 
 
+class StoriesCalls(Family[Read, Changed]):
+    def list(
+        self,
+        *,
+        before: int | None = None,
+        limit: int | None = None,
+        stale: bool | None = None,
+    ) -> Read:
+        return self._read("stories.list", {"before": before, "limit": limit, "stale": stale})
+
+    def get(self, id: int, *, stale: bool | None = None) -> Read:
+        return self._read("stories.get", {"id": id, "stale": stale})
+
+
 class WhyCalls(Family[Read, Changed]):
     def get(self, name: str, *, kind: str | None = None, stale: bool | None = None) -> Read:
         return self._read("why.get", {"name": name, "kind": kind, "stale": stale})
@@ -776,6 +792,10 @@ class ClusterCalls(Family[Read, Changed]):
     @property
     def events(self) -> EventsCalls[Read, Changed]:
         return EventsCalls(self._read, self._change)
+
+    @property
+    def stories(self) -> StoriesCalls[Read, Changed]:
+        return StoriesCalls(self._read, self._change)
 
     @property
     def why(self) -> WhyCalls[Read, Changed]:

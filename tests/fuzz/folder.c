@@ -102,7 +102,8 @@ static void read_raft(const char *dir)
     free(why);
     why = NULL;
     disk_has_begun(dir);
-    if (past_read(dir, (struct past_moment){UINT64_MAX, UINT64_MAX}, UINT64_MAX, &past, &why) == 0)
+    if (past_read(dir, (struct past_moment){UINT64_MAX, UINT64_MAX}, UINT64_MAX, &past, NULL,
+                  &why) == 0)
         cluster_free(past);
     free(why);
 }

@@ -1,4 +1,5 @@
 #include "tests/scenarios/stage.h"
+#include "node/stories/chronicle.h"
 
 #include <stdarg.h>
 #include <stdio.h>
@@ -180,6 +181,7 @@ static bool apply(struct stage *s, const struct command *cmd, struct reply *ret)
     check_why(s);
     check_deadline(s);
     check_twin(s);
+    stage_check_chronicle(s, cmd);
     remember(s);
     s->commands++;
     return changed;
@@ -286,6 +288,8 @@ void stage_found(struct stage *s, uint32_t level)
 {
     if (cluster_next_node(s->cluster, NULL) != NULL)
         stage_alarm(s, "the cluster was founded before its nodes came up");
+    chronicle_free(s->chronicle);
+    s->chronicle = chronicle_new();
     cluster_free(s->cluster);
     cluster_free(s->twin);
     s->cluster = cluster_new();
@@ -296,6 +300,7 @@ void stage_found(struct stage *s, uint32_t level)
 
 void stage_release(struct stage *s)
 {
+    chronicle_free(s->chronicle);
     cluster_free(s->cluster);
     cluster_free(s->twin);
     cluster_free(s->foreseen);

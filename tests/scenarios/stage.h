@@ -48,6 +48,7 @@ struct mark {
 
 struct stage {
     struct cluster *cluster, *twin;
+    struct chronicle *chronicle;
     uint64_t now_ms;
     struct reply reply; /* Of the last command of the scenario. */
     bool changed;       /* It changed an object. */
@@ -118,5 +119,8 @@ void tell_reply(struct stage *s);
 void tell_changes(struct stage *s);
 void tell_clock(char text[48], uint64_t stamp_ms);
 const char *state_name(enum object_kind kind, uint32_t state);
+
+/* chronicle.c: give the chronicle `cmd`, which has just been applied, and check its stories. */
+void stage_check_chronicle(struct stage *s, const struct command *cmd);
 
 #endif

@@ -1,0 +1,110 @@
+/* Keeps the effects of stories, and for each group the effects that are still open. */
+#include <stdlib.h>
+
+#include "base/memory.h"
+#include "node/stories/fold.h"
+
+static struct track *track_find(const struct chronicle *ch, uint64_t group)
+{
+    struct track *t;
+
+    HASH_FIND(hh, ch->tracks, &group, sizeof group, t);
+    return t;
+}
+
+struct track *track_of(struct chronicle *ch, uint64_t group)
+{
+    struct track *t = track_find(ch, group);
+
+    if (t == NULL) {
+        t = xcalloc(1, sizeof *t);
+        t->group = group;
+        HASH_ADD(hh, ch->tracks, group, sizeof t->group, t);
+    }
+    return t;
+}
+
+void track_delete(struct chronicle *ch, struct track *t)
+{
+    HASH_DEL(ch->tracks, t);
+    free(t);
+}
+
+static void story_add_effect(struct story *s, struct effect *effect)
+{
+    unsigned count = s->effect_count++;
+
+    if ((count & (count - 1)) == 0) /* The array doubles. */
+        s->effects = xrealloc(s->effects, (count == 0 ? 1 : 2 * count) * sizeof *s->effects);
+    s->effects[count] = effect;
+}
+
+struct effect *effect_begin(const struct folding *f, struct story *s, struct track *t,
+                            const char *name, uint32_t owner)
+{
+    struct effect *before = t->last;
+
+    if (before != NULL && before->story == s) {
+        before->open = true;
+        return before;
+    }
+    struct effect *effect = arena_alloc(&s->arena, sizeof *effect);
+    *effect = (struct effect){.story = s,
+                              .group = t->group,
+                              .name = text_keep(&s->arena, name),
+                              .from = story_node_name(f, s, owner),
+                              .index = f->event->index,
+                              .open = true,
+                              .state = GROUP_PENDING};
+    effect->to = effect->from;
+    if (before != NULL && before->open) {
+        before->taken_over = true;
+        effect->earlier = before;
+    }
+    story_add_effect(s, effect);
+    t->last = effect;
+    return effect;
+}
+
+/* Close the newest of the open effects that begin with `effect`, and get the next. */
+static struct effect *effect_close(struct effect *effect)
+{
+    struct effect *earlier = effect->earlier;
+
+    effect->open = false;
+    effect->left_ms = 0;
+    effect->earlier = NULL;
+    return earlier;
+}
+
+void effects_settle(struct track *t, uint64_t now_ms)
+{
+    for (struct effect *effect = t->last; effect != NULL; effect = effect_close(effect))
+        if (effect->left_ms != 0 && now_ms > effect->left_ms)
+            effect->away_ms += now_ms - effect->left_ms;
+}
+
+void effects_cut_short(struct chronicle *ch)
+{
+    while (ch->tracks != NULL) {
+        struct effect *effect = ch->tracks->last;
+
+        for (; effect != NULL && effect->open; effect = effect_close(effect))
+            effect->unknown = effect->story->incomplete = true;
+        track_delete(ch, ch->tracks);
+    }
+}
+
+void effects_forget(struct chronicle *ch, const struct story *s)
+{
+    for (unsigned i = 0; i < s->effect_count; i++) {
+        struct track *t = track_find(ch, s->effects[i]->group);
+
+        for (struct effect **at = t != NULL ? &t->last : NULL; at != NULL && *at != NULL;
+             at = &(*at)->earlier)
+            if (*at == s->effects[i]) {
+                *at = s->effects[i]->earlier;
+                break;
+            }
+    }
+}

@@ -1,0 +1,289 @@
+/* Folds the events of nodes: a node goes and comes, is paused, drained and resumed. */
+#include "base/scan.h"
+#include "node/stories/fold.h"
+
+/* Nodes that come up for the first time within this time share a story. */
+enum { TOGETHER_MS = 10000 };
+
+/* ---------------------------------------------------------------- finding */
+
+/* Get the newest story of `kind` about `node`, unless it is over. */
+static struct story *going_on(const struct folding *f, enum story_kind kind, uint32_t node)
+{
+    struct story *s = f->chronicle->newest;
+
+    while (s != NULL && (s->kind != kind || s->node != node))
+        s = s->older;
+    return s != NULL && !s->over ? s : NULL;
+}
+
+/* Get the story of `kind` and `node` that the event's command has begun; `node` 0: of any. */
+static struct story *of_this_command(const struct folding *f, enum story_kind kind, uint32_t node)
+{
+    for (struct story *s = f->chronicle->newest; s != NULL && s->index == f->event->index;
+         s = s->older)
+        if (s->kind == kind && (node == 0 || s->node == node))
+            return s;
+    return NULL;
+}
+
+struct story *story_of_command(const struct folding *f)
+{
+    for (struct story *s = f->chronicle->newest; s != NULL && s->index == f->event->index;
+         s = s->older)
+        if (s->kind <= STORY_RECOVERY)
+            return s;
+    return NULL;
+}
+
+static struct story *found_or_begun(const struct folding *f, struct story *found,
+                                    enum story_kind kind)
+{
+    return found != NULL ? found : story_begin(f, kind);
+}
+
+/* A fencing that has failed may leave its node up for months: that story has ended. */
+static struct story *departure_of(const struct folding *f, uint32_t node)
+{
+    struct story *s = going_on(f, STORY_DEPARTURE, node);
+    bool has_ended = s != NULL && s->cause == CAUSE_NONE && !s->leaving &&
+                     s->fencing == CAUSE_FENCING_FAILED && s->index != f->event->index;
+
+    return has_ended ? NULL : s;
+}
+
+static struct story *departure(const struct folding *f)
+{
+    struct story *s = departure_of(f, f->event->node);
+
+    if (s == NULL) {
+        s = story_begin(f, STORY_DEPARTURE);
+        s->cause = CAUSE_NONE;
+    }
+    return s;
+}
+
+bool cause_is_of_node(enum cause cause)
+{
+    switch (cause) {
+    case CAUSE_NODE_LEASE_EXPIRED:
+    case CAUSE_NODE_STOPPED:
+    case CAUSE_NODE_RESTARTED:
+    case CAUSE_NODE_LEAVING:
+    case CAUSE_ISOLATED:
+    case CAUSE_RESILIENCY_ENDED:
+    case CAUSE_ENDING:
+    case CAUSE_FENCED:
+    case CAUSE_FENCING_CONFIRMED:
+    case CAUSE_DRAIN:
+    case CAUSE_EVICTED:
+    case CAUSE_RECOVERED:
+        return true;
+    default:
+        return false;
+    }
+}
+
+/* Begin the story of a node whose own event fell into a gap, or whose story was dropped. */
+static struct story *begin_late(const struct folding *f, enum story_kind kind, uint32_t node)
+{
+    struct story *s = story_begin(f, kind);
+    enum cause cause = f->event->cause;
+
+    s->object = OBJECT_NODE;
+    s->node = node;
+    s->name = story_node_name(f, s, node);
+    s->incomplete = true;
+    s->leaving = cause == CAUSE_NODE_LEAVING;
+    if (cause == CAUSE_ISOLATED || cause == CAUSE_RESILIENCY_ENDED || cause == CAUSE_ENDING)
+        s->cause = CAUSE_NODE_LEASE_EXPIRED;
+    if (cause == CAUSE_DRAIN)
+        s->drain = CAUSE_DRAIN;
+    if (s->leaving)
+        s->cause = CAUSE_NONE;
+    return s;
+}
+
+struct story *story_of_node(const struct folding *f, uint32_t node, enum cause cause)
+{
+    enum story_kind kind = cause == CAUSE_DRAIN       ? STORY_PAUSE
+                           : cause == CAUSE_EVICTED   ? STORY_EVICTION
+                           : cause == CAUSE_RECOVERED ? STORY_RECOVERY
+                                                      : STORY_DEPARTURE;
+    struct story *s = of_this_command(f, kind, kind == STORY_RECOVERY ? 0 : node);
+
+    if (s == NULL && kind == STORY_RECOVERY)
+        for (s = f->chronicle->newest; s != NULL && s->kind != kind;)
+            s = s->older;
+    if (s == NULL)
+        s = going_on(f, kind, node);
+    return s != NULL ? s : begin_late(f, kind, node);
+}
+
+/* ------------------------------------------------------- going and coming */
+
+/* Read the number of a text such as "for 2010 ms"; 0: it is another text. */
+static uint64_t duration_in(const char *text, const char *beginning)
+{
+    uint64_t ms = 0;
+
+    return text != NULL && scan_text(&text, beginning) && scan_u64(&text, &ms) ? ms : 0;
+}
+
+/* The leader's word on the node's silence follows the events of the node's groups. */
+static void count_from_last_sign(struct story *s, const struct event *e)
+{
+    uint64_t ms = duration_in(e->text, "not heard of for ");
+
+    if (ms == 0 || ms >= e->stamp_ms)
+        return;
+    s->silence = (struct silence){.from_ms = e->stamp_ms - ms, .ms = ms};
+    for (unsigned i = 0; i < s->effect_count; i++)
+        if (s->effects[i]->with_node && s->effects[i]->left_ms != 0)
+            s->effects[i]->left_ms = s->silence.from_ms;
+}
+
+static struct story *go_down(const struct folding *f)
+{
+    const struct event *e = f->event;
+    struct story *s = departure(f), *pause = going_on(f, STORY_PAUSE, e->node);
+
+    s->cause = e->cause;
+    if (e->cause != CAUSE_NODE_STOPPED)
+        s->silence = silences_present(&f->chronicle->silences, e->node);
+    if (s->silence.ms == 0)
+        s->silence.from_ms = e->stamp_ms;
+    if (pause != NULL)
+        pause->over = true;
+    return s;
+}
+
+static struct story *come_up(const struct folding *f)
+{
+    const struct event *e = f->event;
+    struct story *gone = going_on(f, STORY_DEPARTURE, e->node), *s;
+
+    if (gone == NULL) {
+        s = story_to_continue(f, STORY_ARRIVAL, TOGETHER_MS);
+        s = found_or_begun(f, s != NULL && s->absence_ms == 0 ? s : NULL, STORY_ARRIVAL);
+        story_add_name(s, e->name);
+        return s;
+    }
+    gone->over = true;
+    if (gone->silence.from_ms != 0 && gone->silence.from_ms < e->stamp_ms)
+        gone->absence_ms = e->stamp_ms - gone->silence.from_ms;
+    if (gone->cause == CAUSE_NODE_RESTARTED)
+        return gone;
+    s = story_begin(f, STORY_ARRIVAL);
+    s->absence_ms = gone->absence_ms;
+    story_add_name(s, e->name);
+    return s;
+}
+
+/* A node tells why it lost its lease in the command that brings it up again. */
+static struct story *tell_lapse(const struct folding *f)
+{
+    struct story *s = f->chronicle->newest;
+
+    while (s != NULL && s->kind != STORY_GAP &&
+           (s->kind != STORY_DEPARTURE || s->node != f->event->node))
+        s = s->older;
+    if (s == NULL || s->kind == STORY_GAP)
+        return story_of_command(f);
+    s->lapse = f->event->cause;
+    s->lapse_ms = duration_in(f->event->text, "for ");
+    return s;
+}
+
+static struct story *evict(const struct folding *f)
+{
+    struct story *gone = going_on(f, STORY_DEPARTURE, f->event->node);
+
+    if (gone != NULL)
+        gone->over = true;
+    return found_or_begun(f, of_this_command(f, STORY_EVICTION, f->event->node), STORY_EVICTION);
+}
+
+/* ------------------------------------------------------- pausing, fencing */
+
+static struct story *drain(const struct folding *f)
+{
+    const struct event *e = f->event;
+    struct story *s = departure_of(f, e->node);
+
+    if (s == NULL || !s->leaving)
+        s = going_on(f, STORY_PAUSE, e->node);
+    /* A node that is paused may be drained later, and again: each is a story. */
+    if (s == NULL || (e->cause == CAUSE_DRAIN && !s->leaving && s->index != e->index))
+        s = story_begin(f, STORY_PAUSE);
+    s->drain = e->cause;
+    return s;
+}
+
+static struct story *resume(const struct folding *f)
+{
+    struct story *pause = going_on(f, STORY_PAUSE, f->event->node);
+
+    if (pause != NULL)
+        pause->over = true;
+    return story_begin(f, STORY_RESUME);
+}
+
+static struct story *story_of_event(const struct folding *f)
+{
+    const struct event *e = f->event;
+    struct story *s;
+
+    switch (e->cause) {
+    case CAUSE_NODE_UP:
+        return come_up(f);
+    case CAUSE_NODE_LEAVING:
+        s = departure(f);
+        s->leaving = true;
+        return s;
+    case CAUSE_EVICTED:
+        return evict(f);
+    case CAUSE_RECOVERED:
+        return found_or_begun(f, of_this_command(f, STORY_RECOVERY, 0), STORY_RECOVERY);
+    case CAUSE_PAUSED:
+        return story_begin(f, STORY_PAUSE);
+    case CAUSE_RESUMED:
+        return resume(f);
+    case CAUSE_DRAIN:
+    case CAUSE_DRAIN_COMPLETED:
+    case CAUSE_DRAIN_FAILED:
+        return drain(f);
+    case CAUSE_FENCING_ATTEMPT:
+    case CAUSE_FENCING_LEVEL_FAILED:
+    case CAUSE_POWERED_ON:
+        return departure_of(f, e->node);
+    default:
+        break;
+    }
+    if (cause_is_lapse(e->cause))
+        return tell_lapse(f);
+    if (e->to == NODE_DOWN && e->from != e->to)
+        return go_down(f);
+    if (e->cause == CAUSE_NODE_LEASE_EXPIRED) {
+        s = story_of_node(f, e->node, e->cause);
+        count_from_last_sign(s, e);
+        return s;
+    }
+    if (e->cause < CAUSE_FENCING_BEGUN || e->cause > CAUSE_FENCING_CONFIRMED)
+        return NULL;
+    s = departure(f);
+    s->fencing = e->cause;
+    return s;
+}
+
+bool fold_node(const struct folding *f)
+{
+    const struct event *e = f->event;
+    bool is_own =
+        e->object == OBJECT_NODE || (e->object == OBJECT_CLUSTER && e->cause == CAUSE_RECOVERED);
+    struct story *s = is_own && e->cause != CAUSE_JOINED ? story_of_event(f) : NULL;
+
+    if (s != NULL)
+        story_take(f, s);
+    return s != NULL;
+}

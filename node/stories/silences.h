@@ -1,0 +1,29 @@
+/* Notes from the stamps of the log when each node last renewed its lease, and when it did not for
+ * long. No event tells that, and it is the only cause that is known of a lease that ran out while
+ * its node stayed up. Pure. */
+#ifndef HOLDFAST_NODE_STORIES_SILENCES_H
+#define HOLDFAST_NODE_STORIES_SILENCES_H
+
+#include "node/stories/story.h"
+
+/* A zeroed struct knows nothing. */
+struct silences {
+    struct heard {
+        uint32_t node;
+        uint64_t at_ms;
+        uint64_t stall_ms;   /* The longest time without a command since then. */
+        struct silence last; /* The last long one that has ended. */
+    } nodes[NODES_MAX];
+    uint64_t command_ms; /* Stamp of the last command. */
+};
+
+/* Note a command that has just been applied to `c`. Its own events see the silence that it ends,
+ * if they are folded between the two calls. */
+void silences_begin_command(struct silences *s, const struct cluster *c);
+void silences_end_command(struct silences *s, const struct cluster *c, const struct command *cmd);
+/* Get the time since the last renewal of `node`. */
+struct silence silences_present(const struct silences *s, uint32_t node);
+/* Get the silence in which a lease of `node` may have run out a short while ago. */
+struct silence silences_recent(const struct silences *s, const struct cluster *c, uint32_t node);
+
+#endif

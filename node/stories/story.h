@@ -1,0 +1,120 @@
+/* A story: one cause, and its effects on groups. chronicle.h makes and owns stories, telling.h puts
+ * them into words. All texts belong to the story, and names are those of that time. */
+#ifndef HOLDFAST_NODE_STORIES_STORY_H
+#define HOLDFAST_NODE_STORIES_STORY_H
+
+#include "base/value.h"
+#include "groupmgr/groupmgr.h"
+
+enum story_kind {
+    /* Of nodes. */
+    STORY_DEPARTURE, /* Lost, stopped, fenced or started anew; or about to be. */
+    STORY_ARRIVAL,
+    STORY_PAUSE, /* With or without a drain. */
+    STORY_RESUME,
+    STORY_EVICTION,
+    STORY_RECOVERY, /* The cluster went on without its majority. */
+    /* Of groups. */
+    STORY_LAPSE, /* Leases ran out, and their nodes were not declared down. */
+    STORY_FAILURE,
+    STORY_START,
+    STORY_STOP,
+    STORY_MOVE,
+    STORY_RESTART,
+    STORY_AUTO_START, /* By the cluster, for no cause that another story tells. */
+    STORY_FAILBACK,
+    STORY_PREEMPTION,
+    STORY_END, /* A resource has stopped by itself. */
+    /* Without effects. */
+    STORY_SETTINGS,
+    STORY_NOTE, /* A single event: its first. */
+    STORY_GAP,  /* Events that this node has not seen. */
+};
+
+/* What a story's cause has done to one group. */
+struct effect {
+    struct story *story;
+    uint64_t group;
+    const char *name;
+    const char *from, *to; /* The first and the last owner. */
+    uint64_t index;        /* Of the command that began it. */
+    /* The group is not yet as it should be. An effect stays open even when a later story has taken
+     * the group over: the group is away until it runs again. */
+    bool open;
+    bool taken_over; /* Since then only `open` and the times have changed. */
+    bool unknown;    /* Its end fell into a gap. */
+    bool with_node;  /* `left_ms` is the last sign of life of the story's node. */
+    enum group_state state;
+    enum cause setback; /* Why the operation was given up or undone; else CAUSE_NONE. */
+    uint64_t left_ms;   /* Since when the group is away; 0: it is not. */
+    uint64_t away_ms;   /* Without the time since `left_ms`. */
+    /* The first failure of a resource, how many there were, and what was done about the last. */
+    const struct event *failure;
+    unsigned failures;
+    enum cause verdict;
+    struct effect *earlier; /* The open effect that this one has taken the group over from. */
+};
+
+/* A time in which a node renewed no lease. */
+struct silence {
+    uint64_t from_ms, ms; /* `ms` 0: none is known. */
+    uint64_t stall_ms;    /* The part of it in which the cluster applied no command at all. */
+};
+
+enum { STORY_EVENTS_MAX = 40, STORY_NAMES_MAX = 3 };
+
+struct story_node {
+    uint32_t id;
+    const char *name;
+};
+
+struct story {
+    uint64_t id;    /* Number of its first event; of a gap, the last event that is missing. */
+    uint64_t index; /* Index and stamp of the command that began it. */
+    uint64_t stamp_ms;
+    uint64_t last_ms; /* Stamp of its last event. */
+    enum story_kind kind;
+    enum cause cause; /* Of its first event; of a departure, why the node is down, if it is. */
+    enum object_kind object;
+    const char *name; /* Of the first object that it is about. */
+    uint32_t node;    /* The node of a story of nodes; else the first owner. */
+    const struct authorship *by;
+    bool incomplete; /* Some of its events fell into a gap. */
+
+    /* Of a departure; `silence` also of a lapse. */
+    struct silence silence;
+    bool leaving;        /* The node said that it would stop. */
+    enum cause fencing;  /* The last step of its fencing. */
+    enum cause lapse;    /* Why it lost its lease, by its own word. */
+    uint64_t lapse_ms;   /* How long that reason lasted. */
+    bool over;           /* The node is back or gone for good, or the drain was ended. */
+    uint64_t absence_ms; /* How long it was away, once it is back; also of its arrival. */
+    enum cause drain;    /* Of a departure or pause: the last step of its drain. */
+
+    /* Of settings, by enum object_kind; `changed` counts events. Of a gap, `changed` counts the
+     * missing events. */
+    unsigned created[OBJECT_NETWORK + 1], deleted[OBJECT_NETWORK + 1];
+    uint64_t changed;
+    /* The first different objects of settings, or nodes of an arrival or lapse. */
+    const char *names[STORY_NAMES_MAX];
+    unsigned name_count;
+    bool has_more_names;
+
+    struct effect **effects; /* In the order in which they began; the array is owned. */
+    unsigned effect_count;
+    struct story_event {
+        struct event event;
+        uint64_t number;
+    } * events[STORY_EVENTS_MAX]; /* The first ones, without starts and stops of resources. */
+    unsigned event_count;
+    bool has_more_events;
+
+    /* The rest is the chronicle's. */
+    struct story_node *nodes; /* Owned: the names that effects point to. */
+    unsigned node_count;
+    struct arena arena;
+    size_t counted_bytes;
+    struct story *older, *newer;
+};
+
+#endif

@@ -1,0 +1,36 @@
+/* Puts stories into words. Pure. */
+#ifndef HOLDFAST_NODE_STORIES_TELLING_H
+#define HOLDFAST_NODE_STORIES_TELLING_H
+
+#include "node/stories/sign.h"
+#include "node/stories/story.h"
+
+struct telling {
+    const char *kind; /* "node-lost"; stable, for programs. */
+    enum sign sign; /* Never critical: only an open effect can say that something is broken now. */
+    const char *title;
+    const char *text; /* Whole sentences, or "". */
+};
+
+/* Texts are in `a`, or static. */
+struct telling telling_of_story(const struct story *s, struct arena *a);
+
+/* Get the sign of an effect that is not open. */
+enum sign telling_sign_of_effect(const struct effect *effect);
+/* Get "n1 → n3, away for 2.6 s". `now` is a word for how the group of an open effect stands. */
+const char *telling_of_effect(const struct effect *effect, const char *now, struct arena *a);
+
+/* Return whether `e` is worth a story of its own although it has no effects. */
+bool telling_has_note(const struct event *e);
+
+/* Shared by telling.c, telling_node.c and telling_note.c. */
+struct telling telling_of_node(const struct story *s, struct arena *a);
+struct telling telling_of_note(const struct story *s, struct arena *a);
+struct telling telling_of_settings(const struct story *s, struct arena *a);
+/* Append a sentence to the text. */
+void telling_add(struct telling *t, struct arena *a, const char *sentence);
+void telling_add_author(struct telling *t, const struct story *s, struct arena *a);
+/* Get "a, b and c", or "a, b, c and others". */
+const char *telling_names(const struct story *s, struct arena *a);
+
+#endif
