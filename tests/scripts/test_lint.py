@@ -61,6 +61,12 @@ rm $1 # SC2086
 # shellcheck disable=SC2086  # A test.
 rm $2
 """,
+    "fault.js": f"""\
+/** @type {{(n: number) => string}} */
+export const fault = n => n; // TS2322
+export const  spaced = 1; // js-beautify
+export const wide = '{"x" * 80}'; // width
+""",
     "tool": """\
 #!/usr/bin/python3
 import os  # F401
