@@ -121,6 +121,16 @@ static struct MHD_Response *response_make(struct request *r)
     return response;
 }
 
+/* A browser logs each status from 400 on as an error, also one that the page expects and shows. The
+ * problem details have the real status. */
+static unsigned status_to_send(const struct exchange *x)
+{
+    const char *prefer = http_header(x, "Prefer");
+
+    return x->status >= 400 && prefer != NULL && strcmp(prefer, "status=200") == 0 ? 200
+                                                                                   : x->status;
+}
+
 enum MHD_Result request_send(struct request *r)
 {
     struct MHD_Response *response = response_make(r);
@@ -134,7 +144,7 @@ enum MHD_Result request_send(struct request *r)
             if (MHD_get_response_header(response, default_headers[i].name) == NULL)
                 MHD_add_response_header(response, default_headers[i].name,
                                         default_headers[i].value);
-        result = MHD_queue_response(r->connection, r->x.status, response);
+        result = MHD_queue_response(r->connection, status_to_send(&r->x), response);
         MHD_destroy_response(response);
     }
     request_release(r);
