@@ -1,0 +1,138 @@
+"""The page in Chromium: logins and roles, many tabs, many groups, and answers that lack fields."""
+
+import pytest
+from selenium.webdriver.common.keys import Keys
+
+from browser import DIALOG, Browser
+from console import Web, WebCluster
+from harness import Client
+from shop import crowd
+
+pytestmark = pytest.mark.xdist_group("page-visits")
+
+GROUPS = 70  # Enough for tiles.
+
+# Has the page fetch the overview with each of its fields null in turn, and returns the fields
+# without which the page is blank or shows a word of JavaScript.
+WITHOUT_EACH_FIELD = """return (async () => {
+    const { on, send } = await import('./state.js');
+    const fields = new Set(), bad = [];
+    let lacking = null, parsed = null;
+    Response.prototype.json = async function () {
+        const text = await this.text(), used = lacking;
+        if (!this.url.includes('/overview'))
+            return JSON.parse(text);
+        parsed = used;
+        return JSON.parse(text, (key, value) => fields.add(key) && key === used ? null : value);
+    };
+    const drawn = field => new Promise(resolve => {
+        lacking = field;
+        on('changed', () => parsed === field && resolve());
+        send('ask');
+    });
+    await drawn('no field');
+    for (const field of [...fields].filter(key => /^[a-z]/.test(key))) {
+        await drawn(field);
+        const text = document.body.innerText;
+        if (/undefined|null|NaN|cannot be shown/.test(text) || !/groups? as wanted|n1/.test(text))
+            bad.push(field);
+    }
+    return {bad, tried: fields.size};
+})()"""
+
+
+@pytest.fixture(scope="module")
+def cluster():
+    with WebCluster(1) as made:
+        crowd(made, GROUPS)
+        yield made
+
+
+@pytest.fixture(scope="module")
+def page(cluster):
+    with Browser() as browser:
+        yield browser
+
+
+@pytest.fixture(autouse=True)
+def left_clean(page):
+    page.errors()  # Those of the page before, which has lost its server.
+    yield
+    page.driver.get("about:blank")
+
+
+def token(cluster, name, role):
+    return cluster.cli("n1", "token", "create", name, f"--{role}").stdout.split()[0]
+
+
+def buttons_of(page, name):
+    page.press(name, within="#places")
+    page.wait_text(f"holdfast why {name}", " for ", within=DIALOG)
+    labels = page.text(f"{DIALOG} .buttons button")
+    page.press("Close")
+    return labels
+
+
+def test_a_visitor_logs_in_and_gets_the_buttons_of_the_role(cluster, page):
+    with Web(cluster, "n1", anonymous="none") as web:
+        page.open(web, f"#token={token(cluster, 'operator', 'operate')}")
+        page.wait_text("All is well", "operator", within="header")
+        assert page.driver.current_url == f"{web.url}/"
+        assert buttons_of(page, "n1") == "Drain for maintenance… If it fails now… Close"
+        page.press("Log out", within="header")
+        page.wait_text("Password", within="#login")
+        page.driver.refresh()
+        page.wait_text("Password", within="#login")
+        assert page.count("[data-node]") == 0
+        page.keys("nobody-of-this-name", Keys.TAB, "wrong", Keys.ENTER)
+        page.wait_text("password", within="#login [role=alert]")
+        page.check()
+
+        page.press("Use a token", within="#login")
+        page.keys(token(cluster, "reader", "read"), Keys.ENTER)
+        page.wait_text("All is well", "may only read", within="header")
+        assert buttons_of(page, "erp-0") == "Close"
+        cluster.cli("n1", "token", "revoke", "reader")
+        page.wait_text("Your session has ended", within="#login")
+        page.check()
+        page.driver.get("about:blank")
+
+
+def test_tiles_are_reached_by_arrow_keys_and_only_trouble_keeps_its_name(cluster, page):
+    page.open(cluster.web("n1"))
+    page.wait_count("button.tile", GROUPS)
+    assert page.count(".tile[tabindex='0']") == 1
+    page.keys("/", Keys.TAB * 2, Keys.ARROW_RIGHT)
+    focused = page.focused()
+    assert focused == page.run("return document.querySelectorAll('.tile')[1].dataset.focus")
+    client = Client(cluster)
+    client.change("resource.set", name=f"{focused}-service", properties={"RestartAction": 0})
+    client.change("resource.fail", name=f"{focused}-service")
+    assert page.wait_text("Failed", within=".rows") == f"✖\ufe0e {focused} Failed"
+    assert page.focused() == focused
+    page.keys("/", "db-69", Keys.ENTER)
+    page.wait_text("holdfast why db-69", within=DIALOG)
+    page.check()
+    client.change("group.online", name=focused)
+    client.wait_group(focused, "Online")
+    client.close()
+
+
+def test_no_missing_field_blanks_the_page(cluster, page):
+    page.open(cluster.web("n1"))
+    page.wait_text("All is well")
+    result = page.run(WITHOUT_EACH_FIELD)
+    assert result["tried"] > 30 and result["bad"] == []
+    assert page.errors() == []
+
+
+def test_more_tabs_than_a_browser_has_connections(cluster, page):
+    first = page.driver.current_window_handle
+    for _ in range(7):
+        page.driver.switch_to.new_window("tab")
+        page.open(cluster.web("n1"))
+        page.wait_text("All is well")
+    for handle in set(page.driver.window_handles) - {first}:
+        page.driver.switch_to.window(handle)
+        page.driver.close()
+    page.driver.switch_to.window(first)

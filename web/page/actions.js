@@ -1,0 +1,144 @@
+// What the page can have done, by the method of the daemon: its route, the role that it needs, its
+// words, its options, and the command that does the same.
+import { path } from './api.js';
+import { commandLine } from './parts.js';
+import { hasRole, isLive } from './state.js';
+
+/**
+ * @typedef {{flag: number, text: string, words: string[], dangerous?: boolean}} Option
+ * @typedef {object} Action
+ * @property {string} route The folder of the object, and the verb: "groups/move".
+ * @property {Role} role
+ * @property {(params: Params) => string} says An order, as on the button that does it.
+ * @property {(params: Params) => string[]} [words] Of the command, after the name.
+ * @property {string} [command] If it is not the method's two words.
+ * @property {Option[]} [options]
+ * @property {(params: Params) => string} [means] What the rehearsal does not show.
+ * @property {boolean} [dangerous] It cannot be taken back.
+ */
+
+/** @type {Option} */
+const IGNORE_LOCKED = {
+    flag: 1,
+    text: 'Also if a resource is locked, although that breaks off its work',
+    words: ['--ignore-locked'],
+    dangerous: true,
+};
+
+/** @type {Record<string, Action>} */
+const ACTIONS = {
+    'group.online': {
+        route: 'groups/online',
+        role: 'operate',
+        says: p => `Start ${p.name}`,
+        words: p => p.node ? ['--node', p.node] : [],
+    },
+    'group.offline': {
+        route: 'groups/offline',
+        role: 'operate',
+        says: p => `Stop ${p.name}`,
+        means: () => 'It stays offline until somebody starts it.',
+        options: [IGNORE_LOCKED],
+    },
+    'group.move': {
+        route: 'groups/move',
+        role: 'operate',
+        says: p => p.node ? `Move ${p.name} to ${p.node}` : `Move ${p.name}`,
+        words: p => p.node ? ['--to', p.node] : [],
+        options: [
+            { flag: 2, text: 'Move it back if it fails there', words: ['--return-on-error'] },
+            IGNORE_LOCKED,
+        ],
+    },
+    'group.cancel': {
+        route: 'groups/cancel',
+        role: 'operate',
+        says: p => `Cancel the operation of ${p.name}`,
+    },
+    'resource.online': { route: 'resources/online', role: 'operate', says: p => `Start ${p.name}` },
+    'resource.offline': {
+        route: 'resources/offline',
+        role: 'operate',
+        says: p => `Stop ${p.name}`,
+        means: () => 'What needs it stops, too. It stays offline until somebody starts it.',
+        options: [{
+                flag: 2,
+                text: 'Terminate it at once, without an orderly stop',
+                words: ['--force'],
+                dangerous: true,
+            },
+            IGNORE_LOCKED,
+        ],
+    },
+    'resource.restart': {
+        route: 'resources/restart',
+        role: 'operate',
+        says: p => `Restart ${p.name}`,
+        options: [IGNORE_LOCKED],
+    },
+    'resource.maintenance': {
+        route: 'resources/maintenance',
+        role: 'operate',
+        says: p => p.on ? `Put ${p.name} into maintenance` : `End the maintenance of ${p.name}`,
+        words: p => [p.on ? 'on' : 'off'],
+        means: p => p.on ? 'Holdfast then ignores its failures.' : 'Holdfast checks it again.',
+    },
+    'node.pause': {
+        route: 'nodes/pause',
+        role: 'operate',
+        says: p => p.drain ? `Drain ${p.name} for maintenance` : `Pause ${p.name}`,
+        words: p => p.drain ? ['--drain'] : [],
+        means: p => `${p.name} takes no groups until somebody resumes it. It keeps its vote.`,
+        options: [{ flag: 1, text: 'What cannot move stays, and runs on', words: ['--remain'] }],
+    },
+    'node.resume': {
+        route: 'nodes/resume',
+        role: 'operate',
+        says: p => `Resume ${p.name}`,
+        means: p => `${p.name} may take groups again.`,
+        options: [{ flag: 1, text: 'Bring its groups back now', words: ['--failback', 'now'] }],
+    },
+    'node.evict': {
+        route: 'nodes/evict',
+        role: 'full',
+        says: p => `Evict ${p.name}`,
+        means: p => `${p.name} leaves the cluster for good. To come back, it must join anew.`,
+        options: [{ flag: 1, text: 'By force', words: ['--force'], dangerous: true }],
+        dangerous: true,
+    },
+    'fence.node': {
+        route: 'nodes/fence',
+        role: 'full',
+        command: 'fence node',
+        says: p => `Fence ${p.name}`,
+        means: p => `Its fence device cuts ${p.name} off at once, with all that runs there.`,
+        dangerous: true,
+    },
+};
+
+/** @type {(call: Call) => Action} */
+export const actionOf = call => ACTIONS[call.method];
+
+/**
+ * Tells whether the page knows the call, and this visitor may make it now.
+ * @type {(call: Call) => boolean}
+ */
+export const isOffered = call =>
+    call.method in ACTIONS && !!call.params && isLive() && hasRole(actionOf(call).role);
+
+/** @type {(call: Call) => {target: string, body: object}} */
+export function requestOf(call) {
+    const [folder, verb] = actionOf(call).route.split('/');
+    const { name, ...body } = call.params;
+
+    return { target: path`/${folder}/${name}/${verb}`, body };
+}
+
+/** @type {(call: Call) => import('./dom.js').View} */
+export function commandOf(call) {
+    const { command, words, options } = actionOf(call), { params } = call;
+    const chosen = (options ?? []).filter(option => (params.flags ?? 0) & option.flag);
+
+    return commandLine(command ?? call.method.replace('.', ' '), params.name,
+        ...words?.(params) ?? [], ...chosen.flatMap(option => option.words));
+}

@@ -1,0 +1,207 @@
+// The answers of holdfast-web, as far as the page reads them; docs/api.md has their meaning.
+// Only the type checker reads this file. Times that are not known or not planned are 0.
+
+/** The page adds `notice`, and `unknown` for what it last heard from a node that is silent. */
+type Mark = 'ok'|'off'|'busy'|'warning'|'critical'|'notice'|'unknown';
+type Role = 'none'|'read'|'operate'|'full';
+type Kind = 'group'|'node'|'resource';
+type Params = {name: string, flags?: number, node?: string, drain?: boolean, on?: boolean};
+type Call = {method: string, params: Params, label?: string};
+type Session = {name?: string, role: Role, kind?: string};
+type Author = {name?: string, address?: string, stamp_ms?: number, command?: string};
+type Why = {index: number, stamp_ms: number, cause_text?: string};
+type Candidate = {node: string, rule: string, text?: string, value?: number, best?: number};
+type Placement = {why?: Why, chosen?: string, candidates?: Candidate[]};
+
+interface Overview {
+    name?: string;
+    node?: string;
+    leader?: string;
+    index?: number;
+    now_ms?: number;
+    quorum?: boolean;
+    copy?: {as_of_ms?: number};
+    verdict?: {mark?: Mark, text?: string};
+    counts?: {groups?: number, groups_as_wanted?: number, nodes?: number, nodes_up?: number};
+    attention?: Item[];
+    nodes?: NodeBrief[];
+    unplaced?: GroupBrief[];
+    stories?: Story[];
+}
+
+interface Item {
+    key: string;
+    kind?: string;
+    severity?: string;
+    object?: string;
+    names?: string[];
+    since_ms?: number;
+    title?: string;
+    text?: string;
+    does?: string;
+    advice?: string;
+    actions?: Call[];
+}
+
+interface NodeBrief {
+    name: string;
+    mark?: Mark;
+    word?: string;
+    since_ms?: number;
+    leader?: boolean;
+    witness?: boolean;
+    paused?: boolean;
+    groups?: GroupBrief[];
+}
+
+interface GroupBrief {
+    name: string;
+    mark?: Mark;
+    word?: string;
+    since_ms?: number;
+    resources?: {name: string, mark?: Mark}[];
+}
+
+interface Story {
+    id: number;
+    kind?: string;
+    index: number;
+    stamp_ms: number;
+    mark?: Mark;
+    title?: string;
+    text?: string;
+    by?: Author;
+    count?: number;
+    effects?: Effect[];
+    events?: ClusterEvent[];
+}
+
+interface Effect {
+    group: string;
+    mark?: Mark;
+    text?: string;
+    away_ms?: number;
+}
+
+interface ClusterEvent {
+    stamp_ms: number;
+    object?: string;
+    name?: string;
+    node?: string;
+    group?: string;
+    from?: string;
+    to?: string;
+    cause_text?: string;
+    text?: string;
+    candidates?: Candidate[];
+}
+
+interface Risk {
+    mark?: Mark;
+    text?: string;
+    nodes?: {name: string, mark?: Mark, text?: string}[];
+}
+
+interface WhyAnswer {
+    copy?: {quorum?: boolean};
+    asked?: Author;
+    resource?: string;
+    group?: Group;
+    node?: ClusterNode;
+    groups?: {name: string, owner?: string, drained_from?: string, placed?: Why}[];
+    failures?: {resource: string, node?: string, text?: string}[];
+}
+
+interface Group {
+    name: string;
+    description?: string;
+    state?: string;
+    persistent?: string;
+    owner?: string;
+    since_ms?: number;
+    why?: Why;
+    placement?: Placement;
+    nowhere?: Placement;
+    operation?: Operation;
+    obstacle?: {resource: string, text?: string};
+    may_still_run?: boolean;
+    start_at_ms?: number;
+    rescue_at_ms?: number;
+    cold_start_at_ms?: number;
+    ending_at_ms?: number;
+    failback_at_ms?: number;
+    resources?: Resource[];
+}
+
+interface Resource {
+    name: string;
+    type?: string;
+    state?: string;
+    owner?: string;
+    since_ms?: number;
+    code?: number;
+    text?: string;
+    locked?: boolean;
+    maintenance?: boolean;
+    providers?: string[];
+    why?: Why;
+    verdict?: Why;
+    restart_at_ms?: number;
+    retry_at_ms?: number;
+}
+
+interface ClusterNode {
+    name: string;
+    address?: string;
+    state?: string;
+    since_ms?: number;
+    why?: Why;
+    witness?: boolean;
+    paused?: boolean;
+    drain?: string;
+    groups?: number;
+    trouble?: string;
+    version?: string;
+    fenceable?: boolean;
+    fencing?: string;
+    quarantined_until_ms?: number;
+    lapse?: {down_ms?: number, unheard_ms?: number, why?: Why};
+}
+
+interface Operation {
+    kind?: string;
+    target?: string;
+    queued?: boolean;
+    wait_text?: string;
+    ended?: boolean;
+    outcome?: string;
+    end_text?: string;
+    group?: string;
+    state?: string;
+    owner?: string;
+}
+
+interface Log {
+    node?: string;
+    text?: string;
+    next?: number;
+    failed_on?: {node: string, stamp_ms: number};
+}
+
+interface Rehearsal {
+    quorum?: boolean;
+    replies?: {code: number, message?: string, detail?: string}[];
+    groups?: RehearsedGroup[];
+    changes?: ClusterEvent[];
+}
+
+interface RehearsedGroup {
+    name: string;
+    owner_before?: string;
+    state_before?: string;
+    owner?: string;
+    state?: string;
+    persistent?: string;
+    may_still_run?: boolean;
+    wait?: string;
+}

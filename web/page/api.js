@@ -1,0 +1,107 @@
+// Requests to holdfast-web. Each of them fails with a Problem, and none lasts for ever.
+import { send } from './state.js';
+
+const PATIENCE_MS = 40000;
+const DAEMON_GONE = 1722;
+
+export class Problem extends Error {
+    /** @param {{status?: number, code?: number, title?: string, detail?: string}} details */
+    constructor(details) {
+        super(details.detail ?? details.title ?? 'The request has failed.');
+        /** The HTTP status; 0: no answer came. */
+        this.status = details.status ?? 0;
+        this.daemonGone = details.code === DAEMON_GONE;
+    }
+}
+
+/**
+ * Returns what was thrown as a Problem; anything else is a fault of the page, and is thrown on.
+ * @type {(error: unknown) => Problem}
+ */
+export function problemOf(error) {
+    if (error instanceof Problem)
+        return error;
+    throw error;
+}
+
+/** @type {(error: unknown) => never} */
+function unanswered(error) {
+    throw error instanceof Problem ? error :
+        new Problem({ detail: 'holdfast-web does not answer.' });
+}
+
+/**
+ * A template tag for paths: names may contain slashes and question marks.
+ * @type {(parts: TemplateStringsArray, ...values: (string|number)[]) => string}
+ */
+export const path = (parts, ...values) => String.raw(parts, ...values.map(encodeURIComponent));
+
+/**
+ * Sends a request, and returns the response with its body unread.
+ * @type {(method: string, target: string, body: object|null, signal: AbortSignal) =>
+ *     Promise<Response>}
+ */
+export async function open(method, target, body, signal) {
+    // A browser logs each status from 400 on as an error, also one that the page expects.
+    const headers = { 'Content-Type': 'application/json', 'Prefer': 'status=200' };
+    const options = { method, headers, signal, body: body && JSON.stringify(body) };
+    const response = await fetch(`api/v1${target}`, options).catch(unanswered);
+
+    if (response.ok && !response.headers.get('Content-Type')?.includes('problem+json'))
+        return response;
+    const problem = new Problem(await response.json().catch(unanswered));
+    if (problem.status === 401 && target !== '/session')
+        send('refused');
+    throw problem;
+}
+
+/** @type {(method: string, target: string, body?: object|null, ms?: number) => Promise<any>} */
+export async function request(method, target, body = null, ms = PATIENCE_MS) {
+    const patience = new AbortController(),
+        timer = setTimeout(() => patience.abort(), ms);
+
+    try {
+        const response = await open(method, target, body, patience.signal);
+        return response.status === 204 ? null : await response.json().catch(unanswered);
+    } finally {
+        clearTimeout(timer);
+    }
+}
+
+/**
+ * Reads from the node's own copy, which answers at once and also without a majority.
+ * @type {(target: string, ms?: number) => Promise<any>}
+ */
+export const read = (target, ms) =>
+    request('GET', `${target}${target.includes('?') ? '&' : '?'}stale=true`, null, ms);
+
+/** @type {(ms: number) => Promise<void>} */
+export const sleep = ms => new Promise(resolve => setTimeout(resolve, ms));
+
+/**
+ * Returns a function that starts `work`. Calls that come while it runs lead to one more run, after
+ * a rest of `restTimes` as long as the run took: a costly question then leaves the node its time.
+ * @type {(work: () => Promise<void>, restTimes?: number) => () => Promise<void>}
+ */
+export function oneAtATime(work, restTimes = 0) {
+    let running = false,
+        wanted = false;
+
+    return async () => {
+        wanted = true;
+        if (running)
+            return;
+        running = true;
+        try {
+            while (wanted) {
+                const beganMs = performance.now();
+                wanted = false;
+                await work();
+                if (wanted)
+                    await sleep(restTimes * (performance.now() - beganMs));
+            }
+        } finally {
+            running = false;
+        }
+    };
+}

@@ -1,0 +1,95 @@
+// The second question: what needs care, and what do I do?
+import { actionOf, isOffered } from './actions.js';
+import { problemOf } from './api.js';
+import { ago, lasting } from './clock.js';
+import { h } from './dom.js';
+import { logButton } from './logs.js';
+import { button, counted, ended, mark, prose, sentence } from './parts.js';
+import { actionButton } from './preview.js';
+import { redraw, state } from './state.js';
+import { askWhy } from './why.js';
+import { showGroup, tellingResource } from './why_group.js';
+import { showNode } from './why_node.js';
+import { showResource } from './why_resource.js';
+
+/** @typedef {import('./dom.js').View} View */
+
+/** So many items leave room for the nodes on the first screen. */
+const ITEMS_SHOWN = 4;
+
+/** @type {Record<string, (name: string) => void>} */
+const SHOW = { group: showGroup, node: showNode, resource: showResource };
+
+let unfolded = false;
+
+/** @type {(item: Item) => Mark} */
+const markOf = ({ severity }) => severity === 'critical' || severity === 'warning' ? severity :
+    'notice';
+
+/** @type {(group: string) => Promise<string>} */
+const resourceToRead = group =>
+    askWhy('group', group).then(answer => tellingResource(answer.group) ?? group,
+        error => problemOf(error) && group);
+
+/** @type {(item: Item) => View} */
+function buttons(item) {
+    const names = item.names ?? [],
+        show = SHOW[item.object ?? ''];
+    const calls = (item.actions ?? []).filter(isOffered);
+    // What cannot be taken back is never the button that catches the eye.
+    const main = item.severity === 'critical' && calls[0] && !actionOf(calls[0]).dangerous;
+
+    if (state.atMs !== null)
+        return null;
+    return [
+        calls.map((call, i) => actionButton(call.label ?? actionOf(call).says(call.params), call,
+            main && i === 0 ? 'main' : 'link')),
+        item.kind === 'group-failed' && names.length === 1 &&
+        logButton('Its log', () => resourceToRead(names[0]), 'link'),
+        show && names.map(name => button(names.length > 1 ? `Why ${name}?` : 'Why?',
+            () => show(name), 'link', { key: name })),
+    ];
+}
+
+/** @type {(item: Item) => View} */
+function itemView(item) {
+    const { title, text, does, advice } = item;
+
+    return h('li.card.item', { 'key': item.key, 'data-mark': markOf(item) }, mark(markOf(item)),
+        h('div.words', {}, h('h3', {}, title ?? text, h('span.quiet', {}, lasting(item.since_ms))),
+            h('p.quiet', {}, title && text !== title && prose(sentence(text)),
+                does && [' Holdfast ', prose(ended(does))]),
+            advice && h('p', {}, h('strong', {}, 'What you can do: '), prose(ended(advice)))),
+        h('div.actions', {}, buttons(item)));
+}
+
+/** @type {(stories?: Story[]) => View} */
+function nothingView(stories) {
+    const last = stories?.find(story => story.mark === 'warning' || story.mark === 'critical');
+
+    return h('p.nothing', {}, mark('ok'), 'Nothing.',
+        last && ` The last trouble was ${ago(last.stamp_ms)}: ${ended(last.title)}`);
+}
+
+function toggle() {
+    unfolded = !unfolded;
+    redraw();
+}
+
+/** @type {(overview: Overview) => View} */
+export function careView({ attention, stories }) {
+    if (!attention)
+        return null;
+    if (attention.length === 0)
+        return nothingView(stories);
+    const urgent = attention.filter(item => markOf(item) !== 'notice').length;
+    // Notices step back behind trouble, but for those that offer something to do.
+    const first = attention.filter(item =>
+        urgent === 0 || markOf(item) !== 'notice' || item.actions?.length).slice(0, ITEMS_SHOWN);
+    const folded = attention.length - first.length;
+    return [
+        h('ul.stack', {}, (unfolded ? attention : first).map(itemView)),
+        folded > 0 && button(unfolded ? 'Show less' : `Show ${counted(folded, 'more item')}`,
+            toggle, 'link more', { 'aria-expanded': String(unfolded) }),
+    ];
+}

@@ -1,0 +1,44 @@
+// Follows the stream that tells when the cluster has changed. The stream carries no state: the page
+// asks anew each time, so nothing can drift.
+import { open, sleep } from './api.js';
+import { hasRole } from './state.js';
+
+const RETRY_MS = 1000;
+
+/** @type {AbortController|null} */
+let following = null;
+
+/** @type {(signal: AbortSignal, changed: () => void) => Promise<void>} */
+async function listen(signal, changed) {
+    const response = await open('GET', '/changes', null, signal);
+    const reader = response.body?.pipeThrough(new TextDecoderStream()).getReader();
+    let unread = '';
+
+    for (let piece;
+        (piece = await reader?.read())?.value !== undefined;) {
+        const lines = (unread + piece?.value).split('\n');
+        unread = lines.pop() ?? '';
+        if (lines.some(line => line.startsWith('data:')))
+            changed();
+    }
+}
+
+/**
+ * Calls `changed` for each change, and when the stream breaks. Call this again when the session or
+ * the tab's visibility changes: a browser has six connections to a host for all of its tabs, so a
+ * hidden tab gives its stream up.
+ * @type {(changed: () => void) => Promise<void>}
+ */
+export async function followChanges(changed) {
+    following?.abort();
+    following = new AbortController();
+    const { signal } = following;
+
+    while (!signal.aborted && !document.hidden && hasRole('read')) {
+        // Whatever has ended the stream, the next request for the overview tells of it.
+        await listen(signal, changed).catch(() => {});
+        if (!signal.aborted)
+            changed();
+        await sleep(RETRY_MS);
+    }
+}

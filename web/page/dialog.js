@@ -1,0 +1,101 @@
+// Modal dialogs. One may open another; closing that one leads back. A dialog asks its question
+// again whenever the cluster has changed, so what it shows is as live as the page behind it.
+import { oneAtATime, problemOf } from './api.js';
+import { byId, h, patch, rememberFocus } from './dom.js';
+import { button, note, sentence } from './parts.js';
+import { on, redraw } from './state.js';
+
+/** @typedef {import('./dom.js').View} View */
+
+/**
+ * @template T
+ * @typedef {object} Content
+ * @property {(answer: T|null) => View} title
+ * @property {() => Promise<T>} load
+ * @property {(answer: T) => View} body
+ * @property {(answer: T|null) => View} [buttons] They stand before the one that closes.
+ * @property {() => View} [top] Stands above the body, also while there is no answer.
+ * @property {() => View} [bottom]
+ * @property {string} [leave] The label of the button that closes; it has the focus at first.
+ */
+
+/** @type {Map<HTMLDialogElement, {view: () => View, close: () => void}>} The lowest first. */
+const dialogs = new Map();
+let opened = 0;
+
+export function drawDialogs() {
+    dialogs.forEach(({ view }, element) => patch(element, view));
+}
+
+export function closeDialogs() {
+    [...dialogs.values()].reverse().forEach(({ close }) => close());
+}
+
+/**
+ * @type {<T>(content: Content<T>, answer: T|null, failure: string, id: string, close: () => void)
+ *     => View}
+ */
+function frame(content, answer, failure, id, close) {
+    const waiting = failure ? note('critical', sentence(failure)) : h('p.quiet', {}, 'Asking…');
+
+    return [
+        h('h2', { id }, content.title(answer)),
+        h('div.body', { 'id': `${id}-body`, 'aria-busy': String(!answer && !failure) }, content.top,
+            answer ? content.body(answer) : waiting),
+        h('div.buttons', {}, content.buttons?.(answer),
+            button(content.leave ?? 'Close', close, 'leave', { key: 'leave', autofocus: true })),
+        content.bottom,
+    ];
+}
+
+/**
+ * Opens a dialog. `reload` drops its answer and asks again; `closed` tells of its end.
+ * @template T
+ * @param {Content<T>} content
+ * @returns {{reload: () => void, refresh: () => void, closed: AbortSignal}}
+ */
+export function openDialog(content) {
+    const element = document.createElement('dialog'),
+        id = `dialog-${++opened}`;
+    const life = new AbortController(),
+        restoreFocus = rememberFocus();
+    /** @type {T|null} */
+    let answer = null;
+    let failure = '',
+        question = 0;
+
+    const refresh = oneAtATime(async () => {
+        const asked = question;
+        const [got, said] = await content.load().then(
+            loaded => /** @type {const} */ ([loaded, '']),
+            error => /** @type {const} */ ([null, problemOf(error).message]));
+        if (asked === question)
+            [answer, failure] = [got, said];
+        redraw();
+    }, 1);
+
+    function reload() {
+        question++;
+        [answer, failure] = [null, ''];
+        redraw();
+        refresh();
+    }
+
+    function close() {
+        life.abort();
+        dialogs.delete(element);
+        element.close();
+        element.remove();
+        restoreFocus();
+    }
+
+    dialogs.set(element, { view: () => frame(content, answer, failure, id, close), close });
+    element.setAttribute('aria-labelledby', id);
+    element.setAttribute('aria-describedby', `${id}-body`);
+    element.addEventListener('close', close, { signal: life.signal });
+    byId('dialogs').append(element);
+    reload();
+    element.showModal();
+    on('changed', refresh, life.signal);
+    return { reload, refresh, closed: life.signal };
+}

@@ -1,0 +1,68 @@
+// The first question: is everything all right?
+import { ago } from './clock.js';
+import { h } from './dom.js';
+import { visitorView } from './login.js';
+import { button, counted, knownMark, mark, MARKS } from './parts.js';
+import { showMoment } from './past.js';
+import { isSilent } from './shown.js';
+import { isLive, state } from './state.js';
+
+/** @typedef {import('./dom.js').View} View */
+
+/** @type {(overview: Overview) => string} */
+export function tabTitle({ verdict, name }) {
+    const past = state.atMs === null ? '' : 'As it was: ';
+    const said = verdict?.text && `${MARKS[knownMark(verdict.mark)].shape} ${past}${verdict.text}`;
+
+    return [said, name, 'Holdfast'].filter(Boolean).join(' · ');
+}
+
+/** @type {(overview: Overview) => View} */
+export function barView({ name, node, leader, index }) {
+    const present = state.atMs === null && state.link !== 'connecting';
+
+    return [
+        h('strong', {}, name ?? 'Holdfast'),
+        h('span.quiet.speaker', {}, node && `as ${node} sees it`,
+            h('span.wide', {}, leader && ` · ${leader} leads`, index && ` · index ${index}`)),
+        present && h('span.quiet', { id: 'live' },
+            isLive() ? [mark('ok'), 'live'] : [mark('warning'), 'not live']),
+        present && !isSilent() && button('As it was…', () => showMoment(state.heardMs)),
+        visitorView(),
+    ];
+}
+
+/** @type {(overview: Overview) => View} */
+export const verdictView = ({ verdict }) =>
+    verdict ? [mark(verdict.mark), h('span', {}, verdict.text)] :
+    h('span.quiet', {}, state.overview ? 'The node has told no verdict' : 'Asking the cluster…');
+
+/** @type {(part: number|undefined, all: number|undefined, noun: string) => string} */
+const share = (part, all, noun) =>
+    `${part?.toLocaleString('en') ?? '?'} of ${counted(all ?? 0, noun)}`;
+
+/** @type {() => View} */
+function riskView() {
+    const { risk } = state;
+
+    if (!risk?.text)
+        return h('li.quiet', {}, 'Working out what one more failure would do…');
+    return h('li', { id: 'risk' }, mark(risk.mark),
+        h(risk.mark === 'ok' ? 'span' : 'strong', {}, risk.text));
+}
+
+/** @type {(overview: Overview) => View} */
+export function factsView({ counts, quorum, node, copy }) {
+    if (isSilent())
+        return state.overview && h('li', {},
+            `Below is what the page last heard, ${ago(state.heardMs)}`);
+    if (quorum === false) {
+        return h('li', {}, `Below is what ${node ?? 'this node'} last knew`,
+            copy?.as_of_ms && `, ${ago(copy.as_of_ms)}`);
+    }
+    return counts && [
+        h('li', {}, share(counts.groups_as_wanted, counts.groups, 'group'), ' as wanted'),
+        h('li', {}, share(counts.nodes_up, counts.nodes, 'node'), ' up'),
+        isLive() && riskView(),
+    ];
+}

@@ -1,0 +1,127 @@
+// The session: the login form, a link with a token, logging out, and a session that has ended.
+import { problemOf, request, sleep } from './api.js';
+import { closeDialogs } from './dialog.js';
+import { h } from './dom.js';
+import { follow } from './follow.js';
+import { forgetOutcomes } from './outcome.js';
+import { button, note, sentence } from './parts.js';
+import { redraw, send, state } from './state.js';
+
+/** @typedef {import('./dom.js').View} View */
+
+const RETRY_MS = 2000;
+
+let byToken = false;
+
+/** @type {(message: string) => void} */
+function showForm(message) {
+    Object.assign(state, { session: null, overview: null, risk: null, login: message });
+    closeDialogs();
+    forgetOutcomes();
+    follow();
+    redraw();
+    document.querySelector('input')?.focus();
+}
+
+/** @type {(session: Session) => void} */
+function enter(session) {
+    if (session.role === 'none')
+        return showForm(`${session.name ?? 'This login'} may not see this cluster.`);
+    const hadForm = state.login !== null;
+
+    Object.assign(state, { session, login: null });
+    if (hadForm)
+        send('ask');
+    follow();
+    redraw();
+}
+
+/** @type {(credentials: object) => Promise<void>} */
+const logIn = credentials => request('POST', '/session', credentials)
+    .then(enter, error => showForm(sentence(problemOf(error).message)));
+
+/** Finds out who the visitor is. */
+async function resume() {
+    try {
+        enter(await request('GET', '/session'));
+    } catch (error) {
+        if (problemOf(error).status === 401)
+            return showForm('');
+        await sleep(RETRY_MS);
+        await resume();
+    }
+}
+
+/** Logs in with the token of the address, if it has one; otherwise goes on with the session. */
+export async function startSession() {
+    const token = new URLSearchParams(location.hash.slice(1)).get('token');
+
+    if (token === null)
+        return resume();
+    // The token must reach neither the history, nor a bookmark, nor a look over the shoulder.
+    history.replaceState(null, '', location.pathname);
+    state.login = '';
+    return logIn({ token });
+}
+
+export function sessionEnded() {
+    if (state.session)
+        showForm('Your session has ended. Log in again.');
+}
+
+async function logOut() {
+    try {
+        await request('DELETE', '/session');
+        showForm('');
+    } catch (error) {
+        showForm(`The session may still be valid. ${problemOf(error).message}`);
+    }
+}
+
+/** @type {(label: string, name: string, type: string, autocomplete: string) => View} */
+const field = (label, name, type, autocomplete) =>
+    h('label', { key: name }, label,
+        h('input', { name, type, autocomplete, autocapitalize: 'none', required: true }));
+
+/** @type {(event: SubmitEvent) => void} */
+function submit(event) {
+    const form = /** @type {HTMLFormElement} */ (event.target);
+
+    event.preventDefault();
+    logIn(Object.fromEntries(new FormData(form)));
+    form.reset();
+}
+
+function switchForm() {
+    byToken = !byToken;
+    showForm('');
+}
+
+/** @type {() => View} */
+export function loginView() {
+    const fields = byToken ? field('Token', 'token', 'password', 'off') : [
+        field('Name', 'name', 'text', 'username'),
+        field('Password', 'password', 'password', 'current-password'),
+    ];
+
+    return h('form.card', { onsubmit: submit, method: 'post' }, h('h1', {}, 'Holdfast'),
+        h('p.quiet', {}, byToken ? 'Log in with a token.' :
+            'Log in with your account on this machine.'),
+        h('div', { role: 'alert' }, state.login && note('warning', state.login)), fields,
+        h('button.main', {}, 'Log in'),
+        button(byToken ? 'Use name and password' : 'Use a token', switchForm, 'link'));
+}
+
+/**
+ * Who is logged in, and the way out; a visitor who needed no login is offered one.
+ * @type {() => View}
+ */
+export function visitorView() {
+    const { session } = state;
+
+    return session && [
+        h('span.quiet.wide', {}, session.name, session.role === 'read' && ' (may only read)'),
+        session.kind === 'anonymous' ? button('Log in', () => showForm('')) :
+        button('Log out', logOut),
+    ];
+}

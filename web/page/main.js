@@ -1,0 +1,60 @@
+// Starts the page, and draws its parts whenever the state has changed or a second has passed.
+import { careView } from './care.js';
+import { drawDialogs } from './dialog.js';
+import { byId, h, patch, rememberFocus } from './dom.js';
+import { foundView, startFinding } from './find.js';
+import { startFollowing } from './follow.js';
+import { barView, factsView, tabTitle, verdictView } from './header.js';
+import { loginView, sessionEnded, startSession } from './login.js';
+import { outcomesView } from './outcome.js';
+import { pastView, readMoment } from './past.js';
+import { legendView, placesView } from './places.js';
+import { shown } from './shown.js';
+import { on, state } from './state.js';
+import { storiesView } from './stories.js';
+
+/** @type {Record<string, (overview: Overview) => import('./dom.js').View>} By element. */
+const VIEWS = {
+    past: pastView,
+    bar: barView,
+    verdict: verdictView,
+    facts: factsView,
+    care: careView,
+    found: foundView,
+    places: placesView,
+    legend: legendView,
+    stories: storiesView,
+    outcomes: outcomesView,
+};
+
+function draw() {
+    const restoreFocus = rememberFocus(),
+        loggedOut = state.login !== null;
+    const overview = loggedOut ? {} : shown();
+
+    byId('console').hidden = loggedOut;
+    byId('login').hidden = !loggedOut;
+    patch(byId('login'), loggedOut && loginView);
+    document.title = tabTitle(overview);
+    for (const [id, view] of Object.entries(VIEWS)) {
+        // An answer that one part cannot read must not take the other parts with it.
+        try {
+            patch(byId(id), view(overview));
+        } catch (error) {
+            patch(byId(id), h('p.quiet', {}, 'This part cannot be shown.'));
+            reportError(error);
+        }
+    }
+    drawDialogs();
+    restoreFocus();
+}
+
+on('draw', draw);
+on('refused', sessionEnded);
+addEventListener('hashchange', () => location.hash.includes('token=') ? startSession() :
+    readMoment());
+setInterval(() => document.hidden || draw(), 1000);
+startFollowing();
+startFinding();
+startSession();
+readMoment();

@@ -1,0 +1,116 @@
+// Makes a call that was confirmed, follows it to its end, and tells how it went.
+import { actionOf, requestOf } from './actions.js';
+import { path, problemOf, request, sleep } from './api.js';
+import { h } from './dom.js';
+import { button, counted, ended, mark } from './parts.js';
+import { redraw } from './state.js';
+
+/**
+ * @typedef {{mark: Mark, text: string}} Progress
+ * @typedef {Progress & {id: number, title: string, warning?: string}} Outcome
+ */
+
+const ASK_EVERY_MS = 400;
+const GOING_ON = [997, 5959];
+
+/** @type {Set<Outcome>} */
+const outcomes = new Set();
+let made = 0;
+
+/** @type {(id: number) => Promise<Progress>} */
+async function operationProgress(id) {
+    /** @type {Operation} */
+    const op = await request('GET', path`/operations/${id}`);
+    const where = `${op.group} is ${op.state} on ${op.owner}`;
+
+    if (!op.ended)
+        return { mark: 'busy', text: op.queued ? `It waits: ${op.wait_text}` : 'Under way…' };
+    if (op.outcome === 'done')
+        return { mark: 'ok', text: `Done: ${where}` };
+    if (op.outcome === 'failed')
+        return { mark: 'critical', text: `It has failed: ${ended(op.end_text)} ${where}` };
+    return { mark: 'warning', text: `It was ${op.outcome}: ${ended(op.end_text)} ${where}` };
+}
+
+/** @type {(name: string) => Promise<Progress>} */
+async function drainProgress(name) {
+    /** @type {ClusterNode} */
+    const { drain, groups } = await request('GET', path`/nodes/${name}`);
+    const left = `${counted(groups ?? 0, 'group')} left on ${name}`;
+
+    if (drain === 'in-progress')
+        return { mark: 'busy', text: `Under way: ${left}` };
+    if (drain === 'completed')
+        return { mark: 'ok', text: `Done: ${name} is drained. Resume it when the work is over` };
+    return { mark: 'critical', text: `The drain has not succeeded: ${left}` };
+}
+
+/** @type {(name: string) => Promise<Progress>} */
+async function fencingProgress(name) {
+    /** @type {ClusterNode} */
+    const { fencing } = await request('GET', path`/nodes/${name}`);
+
+    if (fencing === 'under-way')
+        return { mark: 'busy', text: 'Under way…' };
+    if (fencing === 'failed')
+        return { mark: 'critical', text: `${name} could not be fenced` };
+    return { mark: 'ok', text: `Done: ${name} was fenced` };
+}
+
+/** @type {(call: Call, answer: {code: number, index: number}) => Promise<Progress>} */
+async function progress({ method, params }, { code, index }) {
+    if (method === 'fence.node')
+        return fencingProgress(params.name);
+    if (params.drain)
+        return drainProgress(params.name);
+    if (GOING_ON.includes(code) && !method.startsWith('node.') && method !== 'group.cancel')
+        return operationProgress(index);
+    return { mark: 'ok', text: 'Done' };
+}
+
+/** @type {(outcome: Outcome) => void} */
+function dismiss(outcome) {
+    outcomes.delete(outcome);
+    redraw();
+}
+
+/** @type {(call: Call) => Promise<void>} */
+export async function carryOut(call) {
+    const { target, body } = requestOf(call);
+    const title = actionOf(call).says(call.params);
+    /** @type {Outcome} */
+    const outcome = { id: ++made, title, mark: 'busy', text: 'Asking…' };
+    let answer = null;
+
+    // Good news makes room for the next; bad news stays until it is dismissed.
+    outcomes.forEach(older => older.mark === 'ok' && outcomes.delete(older));
+    outcomes.add(outcome);
+    redraw();
+    try {
+        answer = await request('POST', target, body);
+        outcome.warning = answer.warning;
+        while (outcomes.has(outcome)) {
+            Object.assign(outcome, await progress(call, answer));
+            if (outcome.mark !== 'busy')
+                break;
+            redraw();
+            await sleep(ASK_EVERY_MS);
+        }
+    } catch (error) {
+        const { status, message } = problemOf(error);
+        const refused = !answer && status >= 400 && status < 500;
+        outcome.mark = refused ? 'critical' : 'warning';
+        outcome.text = `${refused ? 'Refused' : 'The outcome is not known'}: ${message}`;
+    }
+    redraw();
+}
+
+export const forgetOutcomes = () => outcomes.clear();
+
+/** @type {() => import('./dom.js').View} */
+export const outcomesView = () => [...outcomes].map(
+    outcome => h('div.card.outcome', { 'key': outcome.id, 'data-mark': outcome.mark },
+        mark(outcome.mark),
+        h('div', {}, h('strong', {}, outcome.title), h('p', {}, ended(outcome.text)),
+            outcome.warning && h('p', {}, `Mind: ${ended(outcome.warning)}`)),
+        button('Dismiss', () => dismiss(outcome), 'link')));

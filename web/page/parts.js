@@ -1,0 +1,122 @@
+// Small views and phrases that several parts of the page use.
+import { ago, timeOfDay } from './clock.js';
+import { h } from './dom.js';
+
+/** @typedef {import('./dom.js').View} View */
+
+/** Each mark has a shape and a word, so that no meaning rests on colour. Worst first. */
+export const MARKS = {
+    critical: { shape: '✖\ufe0e', word: 'broken' },
+    warning: { shape: '▲', word: 'needs care' },
+    busy: { shape: '↻', word: 'changing' },
+    unknown: { shape: '?', word: 'not known' },
+    notice: { shape: 'i', word: 'good to know' },
+    ok: { shape: '✓', word: 'well' },
+    off: { shape: '–', word: 'offline' },
+};
+
+/** @type {(name?: Mark) => Mark} */
+export const knownMark = name => name && name in MARKS ? name : 'unknown';
+
+/** @type {(name?: Mark) => View} */
+export function mark(name) {
+    const known = knownMark(name),
+        { shape, word } = MARKS[known];
+    return h('span.mark', { 'data-mark': known, 'role': 'img', 'aria-label': word }, shape);
+}
+
+/**
+ * `look` is "", "main", "danger", or "link".
+ * @type {(label: View, onclick: () => void, look?: string, props?: object) => View}
+ */
+export const button = (label, onclick, look = '', props = {}) =>
+    h('button', { type: 'button', class: look || null, onclick, ...props }, label);
+
+/** @type {(count: number, noun: string) => string} */
+export const counted = (count, noun) =>
+    `${count.toLocaleString('en')} ${noun}${count === 1 ? '' : 's'}`;
+
+/** @type {(text?: string) => string} */
+export const ended = text => text ? text.replace(/([^.!?…])$/, '$1.') : '';
+
+/**
+ * Makes a sentence of a phrase. Only a word that cannot be a name gets a capital letter.
+ * @type {(text?: string) => string}
+ */
+export const sentence = text => ended(text).replace(
+    /^(a|an|the|it|its|no|if|this|there|that|one|all|nothing) /,
+    word => word[0].toUpperCase() + word.slice(1));
+
+/**
+ * Shows a text of the daemon, in which commands stand between backquotes.
+ * @type {(text?: string) => View}
+ */
+export const prose = text => text?.split('`').map((part, i) => i % 2 ? h('code', {}, part) : part);
+
+/** @type {(name: Mark, ...content: View[]) => View} */
+export const note = (name, ...content) =>
+    h('p.note', { 'data-mark': name }, mark(name), h('span', {}, content));
+
+/**
+ * The first cell of each row is its heading.
+ * @type {(titles: string[], rows: View[][]) => View}
+ */
+export function table(titles, rows) {
+    /** @type {(cells: View[]) => View} */
+    const row = ([first, ...others]) =>
+        h('tr', {}, h('th', { scope: 'row' }, first), others.map(cell => h('td', {}, cell)));
+    const head = h('tr', {}, titles.map(title => h('th', { scope: 'col' }, title)));
+
+    return rows.length > 0 && h('table', {}, h('thead', {}, head), h('tbody', {}, rows.map(row)));
+}
+
+/**
+ * Returns the first `most` of a long list as a table, and says how many are left out.
+ * @type {<T>(titles: string[], items: T[], row: (item: T) => View[], most?: number) => View}
+ */
+export const cutTable = (titles, items, row, most = 100) => [
+    table(titles, items.slice(0, most).map(row)),
+    items.length > most && h('p.quiet', {}, `And ${items.length - most} more.`),
+];
+
+/** @type {(candidates?: Candidate[]) => View} */
+export function candidateTable(candidates) {
+    /** @type {(c: Candidate) => View[]} */
+    const row = c => [
+        c.node,
+        [
+            c.rule === 'chosen' ? h('strong', {}, c.text) : c.text,
+            c.value !== c.best && h('span.quiet', {}, ` (${c.value} against ${c.best})`),
+        ],
+    ];
+    return table(['Node', 'At that time'], (candidates ?? []).map(row));
+}
+
+/**
+ * A heading that names a cause, and when that was.
+ * @type {(subject: string, why?: Why) => View}
+ */
+export const because = (subject, why) => why?.cause_text && [
+    h('h3', {}, `${subject} because ${why.cause_text}`),
+    why.stamp_ms && h('p.quiet', {}, `${timeOfDay(why.stamp_ms)}, ${ago(why.stamp_ms)}`),
+];
+
+/** @type {(by: Author) => string} */
+export const author = by => `${by.name ?? 'somebody'}${by.address ? ` at ${by.address}` : ''}`;
+
+/** @type {(word: string) => string} */
+const quoted = word => /^[\w@%+=:,./-]+$/.test(word) ? word :
+    `'${word.replaceAll('\'', '\'\\\'\'')}'`;
+
+/**
+ * The command that does the same, ready for a shell.
+ * @type {(verb: string, name: string, ...more: string[]) => View}
+ */
+export function commandLine(verb, name, ...more) {
+    const options = more.findIndex(word => word.startsWith('--'));
+    const operands = [name, ...more.splice(0, options < 0 ? more.length : options)];
+    const words = name.startsWith('-') ? [...more, '--', ...operands] : [...operands, ...more];
+
+    return h('p.command', {}, h('span.unseen', {}, 'The same in a shell: '),
+        h('code', {}, ['holdfast', verb, ...words.map(quoted)].join(' ')));
+}

@@ -1,0 +1,92 @@
+// The third question: what runs where? A card for each node, always in the same place.
+import { age } from './clock.js';
+import { h } from './dom.js';
+import { groupsView } from './groups.js';
+import { button, counted, mark } from './parts.js';
+import { showNodeLoss } from './rehearsal.js';
+import { isLive, state } from './state.js';
+import { maintenanceButton, showNode } from './why_node.js';
+
+/** @typedef {import('./dom.js').View} View */
+
+const ROWS_UP_TO_GROUPS = 60;
+const ROWS_UP_TO_NODES = 6;
+const SMALL_TILES_FROM_GROUPS = 1000;
+
+/** @type {(node: NodeBrief) => boolean} */
+const isAway = node => node.mark === 'critical' || node.mark === 'unknown';
+
+/** @type {(node: NodeBrief) => string} */
+function summary(node) {
+    const holds = node.witness ? 'witness' : counted(node.groups?.length ?? 0, 'group');
+    const words = node.mark === 'ok' ? holds : `${node.word ?? ''} ${age(node.since_ms)}`;
+
+    return node.leader ? `${words} · leads` : words;
+}
+
+/** @type {(node: NodeBrief) => string} */
+function emptyText(node) {
+    if (node.witness)
+        return 'It votes, and runs no groups.';
+    return node.paused ? 'It takes no groups until it is resumed.' : 'No group is here.';
+}
+
+/** @type {(node: NodeBrief) => View} */
+function riskView({ name }) {
+    const risk = state.risk?.nodes?.find(node => node.name === name);
+    const bad = risk?.mark === 'warning' || risk?.mark === 'critical';
+    const text = bad ? [mark(risk.mark), h('strong', {}, risk.text)] : risk?.text ?? '…';
+
+    return button(['If it fails now: ', text], () => showNodeLoss(name), 'risk');
+}
+
+/** @type {(node: NodeBrief, asTiles: boolean) => View} */
+function nodeCard(node, asTiles) {
+    const { name, groups } = node;
+    const title = state.atMs === null ?
+        button(name, () => showNode(name), 'name') : name;
+
+    return h('li.card.node', { 'key': name, 'data-node': name, 'data-away': isAway(node) },
+        h('div.head', {}, mark(node.mark), h('h3', {}, title), h('span.word', {}, summary(node)),
+            !asTiles && !node.witness && !isAway(node) &&
+            maintenanceButton(name, !!node.paused, 'Drain', 'link')),
+        h('div.holds', {}, groups?.length ? groupsView(groups, `on ${name}`, asTiles) :
+            h('p.quiet', {}, emptyText(node))),
+        isLive() && !isAway(node) && riskView(node));
+}
+
+/** @type {(groups: GroupBrief[], asTiles: boolean) => View} */
+const unplacedCard = (groups, asTiles) => h(
+    'li.card.node', {},
+    h('div.head', {}, h('h3', {}, 'On no node'),
+        h('span.word', {}, counted(groups.length, 'group'))),
+    h('div.holds', {}, groupsView(groups, 'on no node', asTiles)));
+
+/** @type {(overview: Overview) => View} */
+export function placesView({ nodes, unplaced }) {
+    const count = (nodes ?? []).reduce((sum, node) => sum + (node.groups?.length ?? 0),
+        unplaced?.length ?? 0);
+    const asTiles = count > ROWS_UP_TO_GROUPS || (nodes?.length ?? 0) > ROWS_UP_TO_NODES;
+    const size = count >= SMALL_TILES_FROM_GROUPS ? 'huge' : asTiles ? 'large' : 'small';
+
+    return h('ul.nodes', { 'data-size': size }, nodes?.map(node => nodeCard(node, asTiles)),
+        unplaced?.length && unplacedCard(unplaced, asTiles));
+}
+
+/** @type {(overview: Overview) => View} */
+export function legendView({ nodes }) {
+    /** @type {[Mark, string][]} */
+    const meanings = [
+        ['ok', 'Online'],
+        ['off', 'Offline, as wanted'],
+        ['busy', 'changing'],
+        ['warning', 'needs care'],
+        ['critical', 'failed or down'],
+    ];
+
+    return nodes && [
+        isLive() && h('p', {}, 'Choose a group or node to see why it is so, and to act on it.'),
+        h('p', { 'aria-hidden': 'true' },
+            meanings.map(([name, text]) => h('span.meaning', {}, mark(name), text))),
+    ];
+}

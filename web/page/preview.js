@@ -1,0 +1,87 @@
+// Every button that changes something leads here: the dialog shows the dry run first, and only its
+// own button makes the call. Options begin switched off each time.
+import { actionOf, commandOf, isOffered, requestOf } from './actions.js';
+import { closeDialogs, openDialog } from './dialog.js';
+import { h } from './dom.js';
+import { carryOut } from './outcome.js';
+import { button } from './parts.js';
+import { forecastView, refusalOf, rehearser } from './rehearsal.js';
+import { state } from './state.js';
+
+/** @typedef {import('./dom.js').View} View */
+
+/** @type {(params: Params, changed: () => void) => View} */
+function targetView(params, changed) {
+    const others = (state.overview?.nodes ?? [])
+        .filter(node => !node.witness && !node.groups?.some(g => g.name === params.name));
+    /** @type {(event: {target: HTMLSelectElement}) => void} */
+    const onchange = ({ target }) => {
+        params.node = target.value || undefined;
+        changed();
+    };
+    /** @type {(node: NodeBrief) => View} */
+    const option = ({ name, mark, word }) =>
+        h('option', { key: name, value: name, selected: name === params.node }, name,
+            mark !== 'ok' && word && ` (${word})`);
+
+    return h('label.choice', {}, 'To',
+        h('select', { onchange }, h('option', { value: '' }, 'the node that suits it best'),
+            others.map(option)));
+}
+
+/** @type {(call: Call, changed: () => void) => View} */
+function optionsView(call, changed) {
+    const { params } = call;
+
+    return actionOf(call).options?.map(({ flag, text }) => {
+        const onchange = () => {
+            params.flags = (params.flags ?? 0) ^ flag;
+            changed();
+        };
+        const checked = ((params.flags ?? 0) & flag) !== 0;
+        return h('label.choice', {}, h('input', { type: 'checkbox', checked, onchange }), text);
+    });
+}
+
+/** @type {(offered: Call) => void} */
+function showPreview(offered) {
+    const call = { method: offered.method, params: { ...offered.params } },
+        { params } = call;
+    const { says, means, dangerous, options } = actionOf(call), rehearse = rehearser(true);
+    const isDangerous = () =>
+        dangerous || options?.some(option => option.dangerous && (params.flags ?? 0) & option.flag);
+
+    function confirm() {
+        closeDialogs();
+        carryOut(call);
+    }
+
+    function reload() {
+        dialog.reload();
+    }
+
+    const dialog = openDialog({
+        title: () => `${says(params)}?`,
+        load: () => rehearse(`${requestOf(call).target}?dry_run=true`, requestOf(call).body),
+        top: () => [
+            means && h('p', {}, means(params)),
+            call.method === 'group.move' && targetView(params, reload),
+            optionsView(call, reload),
+        ],
+        body: forecastView,
+        buttons: forecast => button(says(params), confirm, isDangerous() ? 'danger' : 'main', {
+            key: 'confirm',
+            disabled: !forecast || !!refusalOf(forecast) || !isOffered(call),
+        }),
+        leave: 'Leave it as it is',
+        bottom: () => commandOf(call),
+    });
+}
+
+/**
+ * A button that opens the preview of a call; nothing if the visitor may not make that call now.
+ * @type {(label: string, call: Call, look?: string) => View}
+ */
+export const actionButton = (label, call, look) => isOffered(call) &&
+    button(label.replace(/(…|\.\.\.)?$/, '…'), () => showPreview(call),
+        look, { key: label, title: actionOf(call).says(call.params) });

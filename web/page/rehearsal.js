@@ -1,0 +1,136 @@
+// Shows what the daemon has rehearsed: for each group where it is, where it would be, and for about
+// how long it would be away.
+import { path, problemOf, read, request } from './api.js';
+import { duration } from './clock.js';
+import { openDialog } from './dialog.js';
+import { h } from './dom.js';
+import { commandLine, cutTable, ended, mark, note } from './parts.js';
+
+/**
+ * @typedef {import('./dom.js').View} View
+ * @typedef {Rehearsal & {awayMs: Map<string, number>}} Forecast
+ */
+
+const QUEUED = 5959;
+const ACCEPTED = [0, 997, 5024, QUEUED];
+const PLANNED = ['move', 'failback', 'node-drained', 'node-resumed', 'node-stopped'];
+const UNPLANNED = ['node-lost'];
+const STORIES_SEARCHED = 100;
+const STORIES_OPENED = 3;
+
+/**
+ * Returns for how long each group was away when it last moved. After the loss of a node that time
+ * includes the wait for its lease, so planned and unplanned moves are learned apart.
+ * @type {(planned: boolean) => Promise<Map<string, number>>}
+ */
+async function learnAwayTimes(planned) {
+    /** @type {Story[]} */
+    const all = await read(path`/stories?limit=${STORIES_SEARCHED}`);
+    const alike = all.filter(story => (planned ? PLANNED : UNPLANNED).includes(story.kind ?? ''));
+    const cut = alike.filter(story => (story.count ?? 0) > (story.effects?.length ?? 0));
+    const awayMs = new Map();
+
+    for (const story of cut.slice(0, STORIES_OPENED))
+        Object.assign(story, await read(path`/stories/${story.id}`));
+    for (const effect of alike.flatMap(story => story.effects ?? []).reverse()) {
+        if (effect.away_ms)
+            awayMs.set(effect.group, effect.away_ms);
+    }
+    return awayMs;
+}
+
+/**
+ * Returns a function that rehearses; the times are learned once, and the rehearsal does without
+ * them if they cannot be had.
+ * @type {(planned: boolean) => (target: string, body: object) => Promise<Forecast>}
+ */
+export function rehearser(planned) {
+    const learned = learnAwayTimes(planned).catch(error => problemOf(error) && new Map());
+    return async (target, body) =>
+        ({ ...await request('POST', target, body), awayMs: await learned });
+}
+
+/**
+ * Returns the words with which the cluster would refuse, or "".
+ * @type {(rehearsal: Rehearsal) => string}
+ */
+export function refusalOf({ replies }) {
+    const reply = replies?.find(({ code }) => !ACCEPTED.includes(code));
+    return reply ? [reply.message ?? reply.code, reply.detail].filter(Boolean).join(': ') : '';
+}
+
+/** @type {(group: RehearsedGroup) => boolean} */
+const runsNow = group => group.state_before === 'Online' || group.state_before === 'PartialOnline';
+
+/** @type {(group: RehearsedGroup) => boolean} */
+const isStranded = group => group.persistent === 'Online' && group.state !== 'Online';
+
+/** @type {(group: RehearsedGroup, forecast: Forecast, stopped: Set<unknown>) => View} */
+function interruption(group, { awayMs }, stopped) {
+    const lastMs = awayMs.get(group.name);
+
+    if (!runsNow(group) || (group.owner === group.owner_before && !stopped.has(group.name)))
+        return 'no';
+    if (group.state !== 'Online')
+        return h('strong', {}, group.state === 'PartialOnline' ? 'in part' : 'yes, it stays away');
+    return lastMs ? `yes, for about ${duration(lastMs)}` : 'yes, while it starts again';
+}
+
+/** @type {(forecast: Forecast) => View} */
+function groupTable(forecast) {
+    const stops = forecast.changes?.filter(e => e.object === 'resource' && e.from === 'Online');
+    const stopped = new Set(stops?.map(event => event.group));
+    const groups = [...forecast.groups ?? []].sort((a, b) => +isStranded(b) - +isStranded(a));
+
+    return cutTable(['Group', 'Now', 'Then', 'Interrupted'], groups, group => [
+        group.name,
+        [group.state_before, group.owner_before && ` on ${group.owner_before}`],
+        [
+            isStranded(group) && mark('warning'),
+            group.state,
+            group.owner && ` on ${group.owner}`,
+            group.wait && h('span.quiet', {}, ` (waits: ${group.wait})`),
+        ],
+        interruption(group, forecast, stopped),
+    ]);
+}
+
+/** @type {(forecast: Forecast) => View} */
+export function forecastView(forecast) {
+    const refusal = refusalOf(forecast),
+        groups = forecast.groups ?? [];
+    const queued = forecast.replies?.find(({ code }) => code === QUEUED);
+
+    if (refusal)
+        return note('critical', h('strong', {}, 'The cluster would refuse: '), ended(refusal));
+    if (forecast.quorum === false) {
+        return note('critical', h('strong', {},
+                'The majority would be lost, and everything stops. '),
+            'Each node ends its services, and nothing starts before a majority is back.');
+    }
+    return [
+        h('h3', {}, 'This would happen'),
+        queued && note('busy', `It would wait for its turn. ${ended(queued.detail)}`),
+        groupTable(forecast),
+        h('p.quiet', {}, groups.length > 0 ? 'Every other group stays as it is.' :
+            'No group starts, stops or moves.'),
+        groups.some(group => group.state_before === 'Failed' && group.state === 'Online') &&
+        note('warning', 'A rehearsal takes every start for a success. The last start failed, ',
+            'and this one may, too, unless the cause was mended.'),
+    ];
+}
+
+/**
+ * Opens the dialog that tells what would happen if a node failed now.
+ * @type {(name: string) => void}
+ */
+export function showNodeLoss(name) {
+    const rehearse = rehearser(false);
+
+    openDialog({
+        title: () => `If ${name} fails now`,
+        load: () => rehearse('/whatif', { steps: [{ method: 'node.down', name }] }),
+        body: forecastView,
+        bottom: () => commandLine('what-if node-down', name),
+    });
+}

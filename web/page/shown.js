@@ -1,0 +1,78 @@
+// The overview as the page may show it. When its node falls silent, the last answer is no longer
+// true: then no group or node keeps its mark, and the page says what is wrong instead.
+import { state } from './state.js';
+
+/** @type {WeakMap<Overview, Pick<Overview, 'nodes'|'unplaced'>>} */
+const doubted = new WeakMap();
+
+/** @type {<T extends {mark?: Mark, word?: string}>(thing: T) => T} */
+const doubt = thing => ({
+    ...thing,
+    mark: 'unknown',
+    since_ms: 0,
+    word: thing.word?.replace(/^(was )?/, 'was '),
+});
+
+/** @type {(groups?: GroupBrief[]) => GroupBrief[]} */
+const doubtGroups = groups => (groups ?? []).map(group => ({ ...doubt(group), resources: [] }));
+
+/** @type {(node: string) => Item} */
+function silence(node) {
+    const item = { key: 'silence', severity: 'critical', since_ms: state.heardMs };
+    const elsewhere = 'open this page on another node to see the cluster';
+
+    if (state.link === 'no-daemon') {
+        return {
+            ...item,
+            title: `The daemon of ${node} does not answer`,
+            text: 'If the daemon does not come back at once, the other nodes take over its groups.',
+            advice: `${elsewhere}. On ${node}, look at \`systemctl status holdfastd\``,
+        };
+    }
+    if (state.link === 'no-server') {
+        return {
+            ...item,
+            title: `This page has lost its connection to ${node}`,
+            text: 'The machine, the network or only holdfast-web may be gone; the cluster may be ' +
+                'well. The page goes on trying.',
+            advice: elsewhere,
+        };
+    }
+    const title = state.atMs === null ? 'The state cannot be read' : 'This moment cannot be shown';
+    return { ...item, since_ms: 0, title, text: state.trouble };
+}
+
+export const isSilent = () => state.link.startsWith('no-') || state.trouble !== '';
+
+/** @type {() => Overview} */
+export function shown() {
+    const last = state.overview ?? {};
+
+    if (!isSilent())
+        return last;
+    if (!doubted.has(last)) {
+        const nodes =
+            last.nodes?.map(node =>
+                ({ ...doubt(node), leader: false, groups: doubtGroups(node.groups) }));
+        doubted.set(last, { nodes, unplaced: doubtGroups(last.unplaced) });
+    }
+    const item = silence(last.node ?? 'this node');
+    return {
+        ...doubted.get(last),
+        name: last.name,
+        node: last.node,
+        stories: last.stories,
+        verdict: { mark: 'critical', text: item.title },
+        attention: [item],
+    };
+}
+
+/**
+ * Returns the mark that the page gives a group, so that a dialog agrees with it.
+ * @type {(name: string) => GroupBrief|undefined}
+ */
+export function shownGroup(name) {
+    const { nodes, unplaced } = shown();
+    const all = [...(nodes ?? []).flatMap(node => node.groups ?? []), ...unplaced ?? []];
+    return all.find(group => group.name === name);
+}

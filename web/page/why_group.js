@@ -1,0 +1,125 @@
+// The dialog of a group: why it is where it is, its resources, what comes next, its buttons.
+import { lasting, until } from './clock.js';
+import { openDialog } from './dialog.js';
+import { h } from './dom.js';
+import { logButton } from './logs.js';
+import {
+    because,
+    button,
+    candidateTable,
+    commandLine,
+    cutTable,
+    ended,
+    mark,
+    note,
+} from './parts.js';
+import { actionButton } from './preview.js';
+import { shownGroup } from './shown.js';
+import { askedView, askWhy, isOld, oldNote, stateWord } from './why.js';
+import { failureView, resourceMark, showResource } from './why_resource.js';
+
+/** @typedef {import('./dom.js').View} View */
+
+/** @type {(group: Group) => View} */
+function nextView(group) {
+    const { operation, obstacle, owner } = group;
+    /** @type {[number|undefined, string][]} */
+    const plans = [
+        [group.start_at_ms, 'it is started'],
+        [group.rescue_at_ms, 'it goes to another node'],
+        [group.cold_start_at_ms, `another node takes it, unless ${owner} comes back`],
+        [group.ending_at_ms, `it has surely ended on ${owner}, and may start elsewhere`],
+        [group.failback_at_ms, 'it may go back to a node that it prefers'],
+    ];
+
+    return [
+        operation && note('busy', `Its ${operation.kind ?? 'operation'}`,
+            operation.target && ` to ${operation.target}`,
+            operation.queued ? ` waits: ${ended(operation.wait_text)}` : ' is under way.'),
+        obstacle && note('critical', `${obstacle.resource} cannot end: ${ended(obstacle.text)}`),
+        group.may_still_run && note('warning',
+            `It may still run on ${owner}, and waits until that is ruled out.`),
+        plans.map(([atMs, text]) => atMs && note('busy', `In ${until(atMs)} ${text}.`)),
+    ];
+}
+
+/** @type {(answer: WhyAnswer, resources: Resource[]) => View} */
+function resourcesView(answer, resources) {
+    /** @type {(resource: Resource) => View[]} */
+    const row = r => [
+        [resourceMark(answer, r), button(r.name, () => showResource(r.name), 'link')],
+        [stateWord(answer, r.state), r.maintenance && ', in maintenance', r.locked && ', locked'],
+        r.type,
+        r.providers?.join(', '),
+    ];
+
+    if (resources.length === 0)
+        return h('p.quiet', {}, 'It has no resources.');
+    return [
+        h('h3', {}, 'Its resources, in the order in which they start'),
+        cutTable(['Resource', 'State', 'Type', 'Needs'], resources, row),
+    ];
+}
+
+/** @type {(answer: WhyAnswer) => View} */
+function body(answer) {
+    const { group } = answer, old = isOld(answer);
+
+    if (!group)
+        return null;
+    const { state, owner, placement, nowhere } = group, resources = group.resources ?? [];
+    const explained = state === 'Online' || state === 'Failed' || old;
+    return [
+        oldNote(answer),
+        h('p', {}, stateWord(answer, state), owner && ` on ${owner}`,
+            !old && lasting(group.since_ms),
+            group.persistent && `; wanted ${group.persistent}`, '.'),
+        !old && [resources.map(failureView), nextView(group)],
+        !explained && because(`It is ${state}`, group.why),
+        nowhere?.candidates?.length && h('h3', {}, 'No node can take it'),
+        candidateTable(nowhere?.candidates),
+        because(`It ${old ? 'was' : 'is'} on ${owner}`, placement?.why),
+        candidateTable(placement?.candidates),
+        resourcesView(answer, resources),
+        askedView(answer),
+    ];
+}
+
+/**
+ * Returns the resource whose log tells most of a group: one that has failed, or else the last to
+ * start, which is usually the service itself.
+ * @type {(group?: Group) => string|undefined}
+ */
+export const tellingResource = group =>
+    (group?.resources?.find(({ state }) => state === 'Failed') ?? group?.resources?.at(-1))?.name;
+
+/** @type {(group: Group) => View} */
+function buttons(group) {
+    const { state, operation, persistent } = group, params = { name: group.name };
+    const resource = tellingResource(group);
+
+    return [
+        state !== 'Online' && !operation &&
+        actionButton('Start', { method: 'group.online', params }),
+        actionButton('Move', { method: 'group.move', params }),
+        (state !== 'Offline' || persistent === 'Online') &&
+        actionButton('Stop', { method: 'group.offline', params }),
+        operation && actionButton('Cancel its operation', { method: 'group.cancel', params }),
+        resource && logButton('Its log', () => resource),
+    ];
+}
+
+/** @type {(name: string) => void} */
+export function showGroup(name) {
+    openDialog({
+        title: answer => [
+            mark(shownGroup(name)?.mark),
+            name,
+            h('span.quiet', {}, ' ', answer?.group?.description),
+        ],
+        load: () => askWhy('group', name),
+        body,
+        buttons: answer => answer?.group && buttons(answer.group),
+        bottom: () => commandLine('why', name),
+    });
+}

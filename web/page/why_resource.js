@@ -1,0 +1,90 @@
+// The dialog of a resource: its state and the cause, what was done about a failure, its buttons.
+import { lasting, until } from './clock.js';
+import { openDialog } from './dialog.js';
+import { h } from './dom.js';
+import { logButton } from './logs.js';
+import { because, commandLine, ended, mark, note } from './parts.js';
+import { actionButton } from './preview.js';
+import { askWhy, isOld, oldNote, stateWord } from './why.js';
+
+/** @typedef {import('./dom.js').View} View */
+
+/** @type {Record<string, Mark>} */
+const MARK_OF_STATE = {
+    Online: 'ok',
+    Offline: 'off',
+    Failed: 'critical',
+    OnlinePending: 'busy',
+    OfflinePending: 'busy',
+};
+
+/** @type {(answer: WhyAnswer, resource?: Resource) => View} */
+export const resourceMark = (answer, resource) =>
+    mark(isOld(answer) ? 'unknown' : MARK_OF_STATE[resource?.state ?? '']);
+
+/** @type {(answer: WhyAnswer) => Resource|undefined} */
+const resourceOf = answer => answer.group?.resources?.find(({ name }) => name === answer.resource);
+
+/**
+ * What a resource has failed with, what was done about that, and what comes next by itself.
+ * @type {(resource: Resource) => View}
+ */
+export function failureView({ name, state, text, code, verdict, restart_at_ms, retry_at_ms }) {
+    const nextMs = restart_at_ms || retry_at_ms;
+
+    return state === 'Failed' &&
+        note('critical', h('strong', {}, name), ' has failed', text && `: ${text}`,
+            code && ` (${code})`, '. ',
+            verdict?.cause_text && `What was done about it: ${ended(verdict.cause_text)} `,
+            nextMs && `Holdfast tries again in ${until(nextMs)}.`);
+}
+
+/** @type {(answer: WhyAnswer) => View} */
+function body(answer) {
+    const resource = resourceOf(answer);
+
+    if (!resource)
+        return null;
+    const { state, owner, since_ms, why, providers, maintenance, locked } = resource;
+    const word = stateWord(answer, state);
+    return [
+        oldNote(answer),
+        h('p', {}, word, owner && ` on ${owner}`, !isOld(answer) && lasting(since_ms),
+            `, in group ${answer.group?.name}.`,
+            providers?.length && ` It needs ${providers.join(', ')}.`),
+        maintenance && note('warning', 'It is in maintenance: Holdfast does not act if it fails.'),
+        locked && note('busy', 'It is locked: it asks not to be stopped or moved now.'),
+        state === 'Failed' ? failureView(resource) :
+        because(`It ${isOld(answer) ? word : `is ${word}`}`, why),
+    ];
+}
+
+/** @type {(resource?: Resource) => View} */
+function buttons(resource) {
+    if (!resource)
+        return null;
+    const { name, state, maintenance } = resource, params = { name };
+    return [
+        state === 'Online' ? actionButton('Restart', { method: 'resource.restart', params }) :
+        actionButton('Start', { method: 'resource.online', params }),
+        state !== 'Offline' && actionButton('Stop', { method: 'resource.offline', params }),
+        actionButton(maintenance ? 'End maintenance' :
+            'Maintenance', { method: 'resource.maintenance', params: { name, on: !maintenance } }),
+        logButton('Its log', () => name),
+    ];
+}
+
+/** @type {(name: string) => void} */
+export function showResource(name) {
+    openDialog({
+        title: answer => [
+            answer && resourceMark(answer, resourceOf(answer)),
+            name,
+            answer && h('span.quiet', {}, ' ', resourceOf(answer)?.type),
+        ],
+        load: () => askWhy('resource', name),
+        body,
+        buttons: answer => answer && buttons(resourceOf(answer)),
+        bottom: () => commandLine('resource show', name),
+    });
+}
