@@ -104,7 +104,7 @@ def walk_groups(api, change):
                  "/resources/c/logs?lines=5", "/why/group/g", "/why/resource/c", "/why/node/n2",
                  "/operations", "/status", "/attention", "/overview", "/risk", "/types",
                  "/types/process", "/events?candidates=true", "/history?at=-0s",
-                 "/overview?at=-0s"):
+                 "/overview?at=-0s", f"/stories/{api.get('/stories?limit=1')[0]['id']}"):
         api.get(path)
     schemas = api.document["components"]["schemas"]
     for name, answer in (("Group", api.get("/groups/g")), ("Resource", api.get("/resources/c")),

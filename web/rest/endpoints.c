@@ -31,6 +31,8 @@ static const struct endpoint endpoints[] = {
     GET("/overview", "getOverview", "cluster.overview", "All that the console shows", "Overview",
         .serve = rest_read_overview, OPTION(TEXT, "at")),
     GET("/risk", "getRisk", "cluster.risk", "What the loss of each node would do", "Risk"),
+    GET("/stories", "listStories", "stories.list", "What has happened, newest first", "[Story]"),
+    GET("/stories/{id}", "getStory", "stories.get", "A story with all its effects", "Story"),
     GET("/why/{kind}/{name}", "getWhy", "why.get", "Why a group, resource or node is as it is",
         "Explanation"),
     GET("/history", "getHistory", "history.get", "The state at an earlier time", "History",

@@ -113,7 +113,7 @@ const struct schema schemas[] = {
      "name:text index,now_ms:int quorum,past:bool verdict,counts:map "
      "attention:[AttentionItem] nodes,unplaced:[map] stories:[Story]"},
     {"Story", "A cause with its effects on groups.",
-     "index,stamp_ms,count:int id:any mark:" MARK " title:text text:text? effects:[map]"},
+     "id,index,stamp_ms,count:int mark:" MARK " title:text text:text? effects:[map]"},
     {"Risk", "What the loss of each node would do now.",
      "index:int mark:" MARK " text:text nodes:[map]"},
 
