@@ -203,8 +203,10 @@ static void check_whole(struct loading *l)
 uint32_t web_config_load(const char *path, FILE *errors, struct web_config *ret)
 {
     struct web_config c = {0};
-    struct loading l = {.config = &c, .path = path, .errors = errors, .file = fopen(path, "re")};
+    bool is_input = strcmp(path, "-") == 0;
+    struct loading l = {.config = &c, .path = is_input ? "standard input" : path, .errors = errors};
 
+    l.file = is_input ? stdin : fopen(path, "re");
     if (l.file == NULL) {
         int error = errno;
 
@@ -215,7 +217,8 @@ uint32_t web_config_load(const char *path, FILE *errors, struct web_config *ret)
         if (keys[i].otherwise != NULL)
             take_value(&l, &keys[i], keys[i].otherwise);
     int bad_line = ini_parse_stream(read_line, &l, on_key, &l);
-    fclose(l.file);
+    if (!is_input)
+        fclose(l.file);
     l.line = bad_line > 0 ? (unsigned)bad_line : 0;
     if (bad_line > 0)
         complain(&l, "this is neither [section] nor key = value");

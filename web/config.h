@@ -32,8 +32,8 @@ struct web_config {
     uint32_t alert_delay_ms, alert_timeout_ms;
 };
 
-/* Read the file. Returns 0 with a configuration to release, or an error code after writing each
- * fault to `errors` as "PATH:LINE: text". */
+/* Read the file; "-" is standard input. Returns 0 with a configuration to release, or an error code
+ * after writing each fault to `errors` as "PATH:LINE: text". */
 uint32_t web_config_load(const char *path, FILE *errors, struct web_config *ret);
 void web_config_release(struct web_config *c);
 
