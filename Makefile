@@ -358,6 +358,8 @@ INSTALLED  = $(PREFIX)/sbin/holdfastd $(PREFIX)/sbin/holdfast-monitor $(PREFIX)/
     $(addprefix $(PYTHONDIR)/,$(PYTHON_PARTS))
 INSTALLED += $(PREFIX)/sbin/holdfast-web $(MANDIR)/man8/holdfast-web.8 $(UNITDIR)/holdfast-web.service \
     $(PREFIX)/lib/sysusers.d/holdfast.conf $(addprefix $(PREFIX)/lib/holdfast/alerts/,mail webhook)
+INSTALLED += $(PREFIX)/lib/holdfast/holdfast-web-login $(PREFIX)/lib/pam.d/holdfast \
+    $(UNITDIR)/holdfast-web-login.socket $(UNITDIR)/holdfast-web-login@.service
 # What holdfast-faults works with: tests/faults, and of tests/chaos what is not for this tree only.
 FAULTS       = $(PREFIX)/lib/holdfast
 FAULTS_PARTS = $(patsubst tests/%,%,$(wildcard tests/faults/*.py) \
@@ -404,6 +406,11 @@ install-files: install-programs install-faults install-python manuals
 	    clusapi/clusapi.pc.in > $(DESTDIR)$(LIBDIR)/pkgconfig/clusapi.pc
 	sed -e 's|@sbindir@|$(PREFIX)/sbin|' scripts/holdfastd.service.in > $(DESTDIR)$(UNITDIR)/holdfastd.service
 	sed -e 's|@sbindir@|$(PREFIX)/sbin|' scripts/holdfast-web.service.in > $(DESTDIR)$(UNITDIR)/holdfast-web.service
+	$(call to,755,$(BUILD)/holdfast-web-login,$(PREFIX)/lib/holdfast/holdfast-web-login)
+	$(call to,644,scripts/holdfast-web-login.socket,$(UNITDIR)/holdfast-web-login.socket)
+	sed -e 's|@libexecdir@|$(PREFIX)/lib/holdfast|' scripts/holdfast-web-login@.service.in \
+	    > $(DESTDIR)$(UNITDIR)/holdfast-web-login@.service
+	$(call to,644,scripts/holdfast.pam,$(PREFIX)/lib/pam.d/holdfast)
 	$(call to,644,packaging/holdfast.sysusers,$(PREFIX)/lib/sysusers.d/holdfast.conf)
 	$(call to,644,$(BUILD)/manuals/holdfast-web.8,$(MANDIR)/man8/holdfast-web.8)
 	$(call to,644,$(BUILD)/manuals/holdfast.1,$(MANDIR)/man1/holdfast.1)

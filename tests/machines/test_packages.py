@@ -126,6 +126,23 @@ def test_the_console_comes_with_the_node_and_outlives_it(package: pathlib.Path) 
         wait_for(lambda: is_ready(n1), "it is started again")
 
 
+def test_an_account_logs_in_to_the_console_with_the_role_of_its_group(package: pathlib.Path) -> None:
+    def log_in(password: str) -> str:
+        return n1.run("curl", "--insecure", "--noproxy", "*", "--json",
+                      f'{{"name": "olga", "password": "{password}"}}',
+                      "https://127.0.0.1:7443/api/v1/session")
+
+    with site(1) as (n1,):
+        install(n1, package)
+        n1.run("holdfast", "cluster", "create")
+        n1.run("useradd", "--groups", "holdfast-operator", "olga")
+        n1.run("sh", "-c", "echo olga:horse | chpasswd")
+        wait_for(lambda: is_ready(n1), "holdfast-web was started with the node")
+        assert '"role":"operate"' in log_in("horse") and '"status":401' in log_in("mule")
+        assert n1.run("stat", "--format=%U %G %a",
+                      "/run/holdfast-web-login.sock").strip() == "root holdfast-web 660"
+
+
 def test_python_finds_the_node_and_the_library_and_leaves_nothing(package: pathlib.Path) -> None:
     with site(1) as (n1,):
         install(n1, package)
