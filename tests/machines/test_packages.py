@@ -126,7 +126,7 @@ def test_the_console_comes_with_the_node_and_outlives_it(package: pathlib.Path) 
         wait_for(lambda: is_ready(n1), "it is started again")
 
 
-def test_an_account_logs_in_to_the_console_with_the_role_of_its_group(package: pathlib.Path) -> None:
+def test_an_account_logs_in_with_the_role_of_its_group(package: pathlib.Path) -> None:
     def log_in(password: str) -> str:
         return n1.run("curl", "--insecure", "--noproxy", "*", "--json",
                       f'{{"name": "olga", "password": "{password}"}}',

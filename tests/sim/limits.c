@@ -11,6 +11,11 @@ void limits_close(struct api *a)
     (void)a;
 }
 
+void limits_rank(struct connection *c)
+{
+    (void)c;
+}
+
 bool limits_refuse_call(const struct request *r)
 {
     (void)r;
