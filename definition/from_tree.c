@@ -43,6 +43,10 @@ static bool refuse_property(struct reading *r, const struct entry *e, const stru
     if (e->kind == ENTRY_GROUP && name_equal(name, "DefaultOwner"))
         return REFUSE(r, name, "say where the group belongs with preferred = [\"NODE\"]",
                       "DefaultOwner is no part of a definition: the cluster changes it");
+    for (size_t i = 0; i < sizeof keys / sizeof keys[0]; i++)
+        if (entry_key_is_reserved(e->kind, keys[i]) && name_equal(name, keys[i]))
+            return REFUSE(r, name, "only properties may have capitals", "`%s` is written `%s`",
+                          name, keys[i]);
     for (unsigned i = 0; property_at(entry_nouns[e->kind], e->type, i, &info); i++)
         nearest_take(info.name, &n);
     for (size_t i = 0; i < sizeof keys / sizeof keys[0]; i++)
@@ -175,7 +179,10 @@ static bool read_type(struct reading *r, struct entry *e, const struct value *ta
     for (uint32_t i = 0; i < table->len; i++)
         key = value_is_str(&table->pairs[i].key, "type") ? table->pairs[i].key.str : key;
     if (name[0] == '\0')
-        return REFUSE(r, key, "add a line such as type = \"process\"; quote a name that has a dot",
+        return REFUSE(r, key,
+                      tree_find(table, "type").type == VALUE_STR
+                          ? "write `type` without capitals, as in type = \"process\""
+                          : "add a line such as type = \"process\"; quote a name that has a dot",
                       "resource %s has no type", e->name);
     e->type = entry_type_find(r->arena, r->answers, name);
     if (e->type == NULL) {

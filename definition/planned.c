@@ -20,6 +20,10 @@ bool planned_read(struct remote *r, struct planned *p, const char *text, size_t 
 
     if (toml_read(text, len, r->arena, &p->toml, &error))
         return true;
+    if (len > 0 && text[0] == '{') {
+        error.cause = "this is JSON, and TOML is expected";
+        error.remedy = "`holdfast export` without --json writes TOML";
+    }
     r->refuse(r, arena_printf(r->arena, "%s:%u", p->path, error.line), ERROR_INVALID_DATA,
               error.cause, error.remedy);
     return false;

@@ -114,6 +114,57 @@ def test_an_export_restores_the_cluster(site, new_site):
         empty.client.close()
 
 
+MEMBERS = {"ocf:": "ocf:test:Thing"}
+TEXTS = ["file:/x", "x", "/x", "127.9.9.9", "255.0.0.0", "127.0.0.1:9", "http://127.0.0.1:9/",
+         "127.0.0.0/8"]
+LISTS = [["a=file:/x"], ["a=1"], ["n1"], ["nofile=99"], ["1=x"], ["80:80"], ["/x:/x"]]
+
+
+def set_each_property(site, noun, described=(), **name):
+    """Sets each property of an object: to another value than its default, if it takes one."""
+    def shown():
+        return site.client.ask(noun + ".get", **name)["properties"]
+
+    kinds = {"SZ": lambda p: "", "MULTI_SZ": lambda p: [], "DWORD": lambda p: int(p["default"])}
+    before = shown()
+    for key, default in {**{p["name"]: kinds[p["type"]](p) for p in described}, **before}.items():
+        values = ([default + 1, default - 1, 1, 60000, 0] if isinstance(default, int) else
+                  TEXTS if isinstance(default, str) else LISTS)
+        assert any(site.client.change(noun + ".set", properties={key: value}, **name) == 0 and
+                   shown().get(key) != before.get(key) for value in values), (
+            f"TEXTS or LISTS lack a value for {key} of {name}")
+
+
+def test_an_export_has_each_property_of_each_type(new_site):
+    def all_of(site):
+        ask = site.client.ask
+        answers = [ask("cluster.get"), *ask("node.list"), *ask("resource.list"),
+                   ask("group.get", name="all")]
+        return {a["name"]: {k: v for k, v in a["properties"].items() if k != "DefaultOwner"}
+                for a in answers}
+
+    with new_site() as one, new_site() as other:
+        full, empty = Site(one), Site(other)
+        full.change("group.create", name="all")
+        for kind in full.client.ask("type.list"):
+            if kind["member_of"]:
+                continue
+            name = MEMBERS[kind["family"]] if kind["family"] else kind["name"]
+            full.change("resource.create", name=kind["alias"], group="all", type=name)
+            described = full.client.ask("type.get", name=name)["properties"]
+            set_each_property(full, "resource", described, name=kind["alias"])
+        set_each_property(full, "group", name="all")
+        set_each_property(full, "node", name="n2")
+        set_each_property(full, "cluster")
+        text = full.run("export")
+        assert full.run("plan", "-", text=text) == ""
+        empty.apply(text)
+        assert empty.run("export") == text
+        assert all_of(empty) == all_of(full)
+        full.client.close()
+        empty.client.close()
+
+
 def test_the_example_of_the_manual_is_valid(site):
     page = (TOP / "docs/definitions.md").read_text()
     assert site.plan(re.search(r"```toml\n(.*?)```", page, re.S)[1])["differences"]
@@ -196,6 +247,8 @@ GOOD = '[cluster]\nDescription = "x"\n[group.good.resource.fine]\ntype = "dummy"
 @pytest.mark.parametrize("wrong, words", [
     ("RestartDelay = 30s", "put a text in quotes"),
     ("RestartDelai = 1", "did you mean `RestartDelay`?"),
+    ('State = "online"', "`State` is written `state`"),
+    ('[group.a]\nresource.r.Type = "dummy"', "write `type` without capitals"),
     ("PendingTimeout = 1", "PendingTimeout must be from 10"),
     ('needs = "[gone]"', "fine needs gone, which is no resource"),
     ('needs = "[fine]"', "fine needs itself"),
@@ -227,6 +280,7 @@ def test_an_invalid_file_changes_nothing(site, tmp_path, wrong, words):
 def test_no_text_is_no_definition(site, tmp_path):
     assert "it defines nothing" in site.run("apply", "-", status=1)
     assert "cannot be read: Is a directory" in site.run("plan", tmp_path, status=1)
+    assert "this is JSON" in site.run("plan", "-", text='{"cluster": {}}', status=1)
     assert "not UTF-8" in site.run("plan", "-", text=GOOD.encode("utf-16"), status=1)
 
 
