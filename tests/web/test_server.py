@@ -60,7 +60,7 @@ def without_tls(port, headers):
 
 
 @pytest.mark.parametrize("settings, words", [
-    ({"lisen": "x"}, ':8: there is no key "lisen" in section [web]'),
+    ({"lisen": "x"}, 'there is no key "lisen" in section [web]'),
     ({"anonymous": "all"}, "anonymous must be none, read, operate or full"),
     ({"plain": "0.0.0.0:8080"}, "plain must be HOST:PORT on loopback"),
     ({"certificate": "/nowhere"}, "key is missing"),
@@ -70,6 +70,9 @@ def test_a_wrong_setting_is_told(alone, monkeypatch, settings, words):
                                             **settings})
     done = run(alone, "--check")
     assert done.returncode == 78 and words in done.stderr, done.stderr
+    if "lisen" in settings:
+        line = alone.config.read_text().split("\n").index("lisen = x") + 1
+        assert done.stderr.startswith(f"{alone.config}:{line}: ")
 
 
 def test_the_check_passes_where_a_start_finds_the_port_taken(alone):
