@@ -157,6 +157,7 @@ enum rest_kind {
     REST_NODE,      /* NODE, or nothing. */
     REST_SWITCH,    /* on or off. */
     REST_OWNERS,    /* add, remove or set, and NODE, any number; or nothing. */
+    REST_STORY,     /* The number of a story, or nothing. */
     REST_STATE,     /* A state to wait for, or nothing. */
     REST_KEY,       /* A key of the registry, or nothing. */
     REST_KEY_NAME,  /* A key, and maybe the name of a value. */
@@ -352,6 +353,7 @@ int run_export(struct cli *cli);
 int run_plan(struct cli *cli);
 int run_apply(struct cli *cli);
 int run_events(struct cli *cli);
+int run_stories(struct cli *cli);
 int run_why(struct cli *cli);
 /* Print what `why` does, of the `kind` ("group", "node", "resource"; NULL: any) called `name`. */
 int why_tell(struct cli *cli, const char *kind, const char *name);

@@ -495,6 +495,8 @@ const struct command commands[] = {
      OPTION_BIT(FOLLOW) | OPTION_BIT(SINCE) | OPTION_BIT(LIMIT) | OPTION_BIT(VERBOSE) |
          OPTION_BIT(STALE),
      0, follow_notes, run_events},
+    {"stories", NULL, "what happened and why, a story for each cause", WORD_NONE, REST_STORY,
+     OPTION_BIT(LIMIT) | OPTION_BIT(STALE), 0, NULL, run_stories},
 
     {"why", NULL, "why something is where it is and as it is", WORD_ANYTHING, REST_NONE,
      OPTION_BIT(STALE), 0, why_notes, run_why},

@@ -183,6 +183,7 @@ static void offer_rest(struct completion *c)
         break;
     case REST_ADDRESSES:
     case REST_TOKEN:
+    case REST_STORY:
     case REST_NEW_NAME:
     case REST_ONE_NAME:
     case REST_NONE:

@@ -50,8 +50,9 @@ static bool wants_candidates(const struct cli *cli)
 }
 
 /* Ask for the events after `since`, or for the newest if --since is not given. Nodes take only an
- * index: if `since` is a time, ask for all events. */
-static int list_events(struct cli *cli, const struct moment *since, const struct value **ret)
+ * index: if `since` is a time, ask for all events. `before` is an event's number, or 0. */
+static int list_page(struct cli *cli, const struct moment *since, uint64_t before,
+                     const struct value **ret)
 {
     const char *limit = cli->options[OPTION_LIMIT];
     struct call call;
@@ -63,11 +64,42 @@ static int list_events(struct cli *cli, const struct moment *since, const struct
         call_uint(&call, "limit", strtoull(limit, NULL, 10));
     else if (cli_has(cli, OPTION_SINCE)) /* Without a limit, nodes leave out the oldest ones. */
         call_uint(&call, "limit", EVENTS_LIMIT_MAX);
+    if (before != 0)
+        call_uint(&call, "before", before);
     if (wants_candidates(cli))
         call_true(&call, "candidates");
     if (cli_has(cli, OPTION_STALE))
         call_true(&call, "stale");
     return cli_call(cli, &call, NULL, &cli->arena, ret);
+}
+
+static const struct value *joined(struct arena *a, const struct value *first,
+                                  const struct value *second)
+{
+    struct value *both = arena_alloc(a, sizeof *both);
+    struct value *items = arena_alloc(a, (first->len + second->len) * sizeof *items);
+
+    for (uint32_t i = 0; i < first->len + second->len; i++)
+        items[i] = i < first->len ? first->items[i] : second->items[i - first->len];
+    *both = (struct value){.type = VALUE_ARRAY, .len = first->len + second->len, .items = items};
+    return both;
+}
+
+/* With --since and no --limit, go back page by page until the moment is reached. */
+static int list_events(struct cli *cli, const struct moment *since, const struct value **ret)
+{
+    const struct value *page = NULL;
+    int status = list_page(cli, since, 0, &page);
+
+    *ret = page;
+    while (status == CLI_DONE && !cli_has(cli, OPTION_LIMIT) && page->type == VALUE_ARRAY &&
+           page->len == EVENTS_LIMIT_MAX && value_number(&page->items[0], "number") > 1 &&
+           (since->is_index || value_number(&page->items[0], "stamp_ms") >= since->value)) {
+        status = list_page(cli, since, value_number(&page->items[0], "number"), &page);
+        if (status == CLI_DONE && page->type == VALUE_ARRAY)
+            *ret = joined(&cli->arena, page, *ret);
+    }
+    return status;
 }
 
 /* ----------------------------------------------------------------- follow */
@@ -231,11 +263,12 @@ int run_events(struct cli *cli)
     if (!since.is_index) {
         uint32_t kept = events->len;
         events = events_from(&cli->arena, events, since.value);
-        if (kept == EVENTS_MAX && events->len == kept)
+        if (kept >= EVENTS_MAX && events->len == kept && !cli_has(cli, OPTION_LIMIT) &&
+            value_number(&events->items[0], "number") != 1)
             fprintf(cli->io->err,
-                    "! older events are gone: a cluster keeps its last %u; `holdfast replay --at "
+                    "! older events are gone: this node keeps its last %u; `holdfast replay --at "
                     "TIME` shows how it was\n",
-                    EVENTS_MAX);
+                    kept);
     }
     if (cli_has(cli, OPTION_JSON) && !cli_has(cli, OPTION_FOLLOW))
         return json_print_value(cli, events);

@@ -46,6 +46,8 @@ static const char *rest_text(enum rest_kind kind)
         return " [TOKEN | HOST:PORT...]";
     case REST_TOKEN:
         return " [TOKEN]";
+    case REST_STORY:
+        return " [ID]";
     case REST_NEW_NAME:
         return " [NAME]";
     case REST_ONE_NAME:

@@ -41,6 +41,8 @@ enum { MOVED_TOKEN_LEVEL = 3 };
 enum { RETRY_FAILED_LEVEL = 3 };
 /* At this level or higher, the state says which node the cause of a change refers to. */
 enum { CAUSE_NODE_LEVEL = 3 };
+/* Events of resources name the running operation of their group. */
+enum { RESOURCE_EVENT_OPERATION_LEVEL = 3 };
 /* At this level or higher, a refusal says that the node is a witness. The new text needs a level,
  * since replies are part of the state. */
 enum { WITNESS_TOLD_LEVEL = 3 };

@@ -151,6 +151,9 @@ static struct event resource_event(const struct resource_record *r, enum resourc
                       .about = event_about(group_record(res->group), cause),
                       .by = step_author(res->group, cause)};
 
+    if (operation_runs(&res->group->operation) &&
+        group_record(res->group)->cluster->level >= RESOURCE_EVENT_OPERATION_LEVEL)
+        e.operation = res->group->operation.id;
     if (!resource_is_pending(r)) { /* Tell how the start or stop ended, or why it failed. */
         e.code = res->status_code;
         e.text = (char *)(uintptr_t)res->status_text;

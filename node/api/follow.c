@@ -1,8 +1,9 @@
 /* events.follow: clients get events on their connection as they happen.
  *
  * Invariant: a follower gets events in the order of their numbers, and each at most once. It misses
- * only events that this node no longer keeps, and then sees a gap in the numbers. Numbers are part
- * of the replicated state, so a follower can go on at any node.
+ * only events that this node no longer keeps, or that are more than EVENTS_AT_ONCE_MAX back, and
+ * then sees a gap in the numbers. Numbers are part of the replicated state, so a follower can go on
+ * at any node.
  *
  * Changes of the registry have numbers of their own, and are not kept. A follower that asks for
  * them gets each one as it is applied, or is told that it has missed some. */
@@ -55,18 +56,21 @@ void follow_end(struct connection *c)
     DL_DELETE2(c->api->followers, c, prev_follower, next_follower);
 }
 
-/* Send the kept events that `c` has not had, if their index is above `since`. */
+/* Send the kept events that `c` has not had, if their index is above `since`; but only the newest,
+ * if they are many. */
 static void send_kept(struct connection *c, uint64_t since)
 {
-    const struct cluster *cluster = replica_cluster(c->api->config.replica);
-    unsigned count = cluster_event_count(cluster);
-    uint64_t first_number = cluster_event_total(cluster) - count + 1;
+    const struct view v = api_view(c->api, replica_cluster(c->api->config.replica));
+    uint64_t total = cluster_event_total(v.cluster);
+    uint64_t first = total > EVENTS_AT_ONCE_MAX ? total - EVENTS_AT_ONCE_MAX + 1 : 1;
     struct bytes params = BYTES_INIT;
 
-    for (unsigned i = 0; i < count; i++) {
+    for (uint64_t number = first; number <= total; number++) {
+        const struct event *e = view_kept_event(&v, number);
+
         bytes_clear(&params);
-        if (cluster_event(cluster, i)->index > since)
-            send_event(c, cluster_event(cluster, i), first_number + i, &params);
+        if (e != NULL && e->index > since)
+            send_event(c, e, number, &params);
     }
     bytes_release(&params);
 }

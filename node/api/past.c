@@ -64,7 +64,7 @@ static void write_past(const struct past_query *q, struct cluster *past,
     sink_str(s, "resources");
     view_resources(&v, NULL, q->detail, s);
     sink_str(s, "events");
-    view_events(&v, 0, PAST_EVENTS, true, s);
+    view_events(&v, 0, UINT64_MAX, PAST_EVENTS, true, s);
 }
 
 static void on_work(uv_work_t *work)

@@ -150,7 +150,7 @@ uint32_t answer_resource(const struct query *q, const struct view *v, struct sin
 
 uint32_t answer_events(const struct query *q, const struct view *v, struct sink *s)
 {
-    view_events(v, q->since, q->limit, q->candidates, s);
+    view_events(v, q->since, q->before, q->limit, q->candidates, s);
     return 0;
 }
 

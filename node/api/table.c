@@ -179,7 +179,7 @@ static const struct method methods[] = {
          NEEDS(LIST, "steps")),
 
     CALL("events.list", READ, READS, ANSWER(events), INTEGER("since"), INTEGER("limit"),
-         BOOL("candidates")),
+         BOOL("candidates"), INTEGER("before")),
     CALL("events.follow", READ, READS, SERVE(follow), INTEGER("since"), INTEGER("after"),
          BOOL("candidates"), BOOL("registry")),
 

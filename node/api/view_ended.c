@@ -3,25 +3,29 @@
 #include "base/error.h"
 #include "node/api/views_private.h"
 
-static const struct event *last_event_of(const struct cluster *c, uint64_t operation)
+/* Find the last event of the operation's group that names it, and return its number; 0: none. The
+ * id of an operation is the index of the command that began it, so no earlier event names it. */
+static uint64_t last_event_of(const struct view *v, uint64_t operation)
 {
-    for (unsigned i = cluster_event_count(c); i > 0; i--)
-        if (cluster_event(c, i - 1)->operation == operation)
-            return cluster_event(c, i - 1);
-    return NULL;
+    const struct event *e;
+
+    for (uint64_t number = cluster_event_total(v->cluster);
+         (e = view_kept_event(v, number)) != NULL && e->index >= operation; number--)
+        if (e->operation == operation && e->object == OBJECT_GROUP)
+            return number;
+    return 0;
 }
 
-/* Get the operation's first event in the group of `end`; NULL: it is no longer kept. The id of an
- * operation is the index of the command that began it. */
-static const struct event *first_event_of(const struct cluster *c, const struct event *end)
+/* Get the operation's first event in the group of the event `last`; NULL: it is no longer kept. */
+static const struct event *first_event_of(const struct view *v, uint64_t last)
 {
-    for (unsigned i = 0; i < cluster_event_count(c); i++) {
-        const struct event *e = cluster_event(c, i);
+    const struct event *end = view_kept_event(v, last), *first = end, *e;
 
-        if (e->operation == end->operation && e->id == end->id)
-            return e->index == e->operation ? e : NULL;
-    }
-    return NULL;
+    for (uint64_t number = last;
+         (e = view_kept_event(v, number)) != NULL && e->index >= end->operation; number--)
+        if (e->operation == end->operation && e->object == OBJECT_GROUP && e->id == end->id)
+            first = e;
+    return first->index == first->operation ? first : NULL;
 }
 
 static const char *outcome_of(const struct event *end)
@@ -38,12 +42,13 @@ static const char *outcome_of(const struct event *end)
 
 bool view_ended_operation(const struct view *v, uint64_t id, struct sink *s)
 {
-    const struct event *end = id != 0 ? last_event_of(v->cluster, id) : NULL;
+    uint64_t last = id != 0 ? last_event_of(v, id) : 0;
+    const struct event *end = view_kept_event(v, last);
     struct phrase phrase;
 
     if (end == NULL)
         return false;
-    const struct event *first = first_event_of(v->cluster, end);
+    const struct event *first = first_event_of(v, last);
     sink_map(s, 12);
     sink_kv_uint(s, "id", id);
     sink_kv_bool(s, "ended", true);

@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "node/api/views_private.h"
+#include "node/stories/chronicle.h"
 
 enum { EVENT_PAIRS = 21 };
 
@@ -110,15 +111,27 @@ void view_whatif_event(const struct view *v, const struct event *e, uint64_t aft
         view_candidates(v, "candidates", e->candidates, e->candidate_count, e->node, false, s);
 }
 
-void view_events(const struct view *v, uint64_t since, uint32_t limit, bool candidates,
-                 struct sink *s)
+const struct event *view_kept_event(const struct view *v, uint64_t number)
 {
-    unsigned end = cluster_event_count(v->cluster), start = end;
-    uint64_t first_number = cluster_event_total(v->cluster) - end + 1;
+    uint64_t total = cluster_event_total(v->cluster);
+    unsigned count = cluster_event_count(v->cluster);
 
-    while (start > 0 && end - start < limit && cluster_event(v->cluster, start - 1)->index > since)
+    if (number <= total && total - number < count)
+        return cluster_event(v->cluster, count - 1 - (unsigned)(total - number));
+    return v->chronicle != NULL ? archive_event(chronicle_archive(v->chronicle), number) : NULL;
+}
+
+void view_events(const struct view *v, uint64_t since, uint64_t before, uint32_t limit,
+                 bool candidates, struct sink *s)
+{
+    uint64_t total = cluster_event_total(v->cluster);
+    uint64_t end = before <= total ? before : total + 1, start = end;
+    const struct event *e;
+
+    while (start > 1 && end - start < limit && end - start < EVENTS_AT_ONCE_MAX &&
+           (e = view_kept_event(v, start - 1)) != NULL && e->index > since)
         start--;
-    sink_array(s, end - start);
-    for (unsigned i = start; i < end; i++)
-        view_event(v, cluster_event(v->cluster, i), first_number + i, candidates, s);
+    sink_array(s, (uint32_t)(end - start));
+    for (uint64_t number = start; number < end; number++)
+        view_event(v, view_kept_event(v, number), number, candidates, s);
 }

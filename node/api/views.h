@@ -78,9 +78,14 @@ void view_event(const struct view *v, const struct event *e, uint64_t number, bo
 /* Show an event of a what-if, `after_ms` after its beginning. */
 void view_whatif_event(const struct view *v, const struct event *e, uint64_t after_ms,
                        struct sink *s);
-/* The newest `limit` events after command index `since`. */
-void view_events(const struct view *v, uint64_t since, uint32_t limit, bool candidates,
-                 struct sink *s);
+/* Get the kept event with this number, from the state or the chronicle; NULL: it is not kept. The
+ * numbers of the kept events have no gaps, and end with cluster_event_total(). */
+const struct event *view_kept_event(const struct view *v, uint64_t number);
+/* Events that one call writes at most, so that its turn of the loop stays short. */
+enum { EVENTS_AT_ONCE_MAX = 2048 };
+/* The newest `limit` events after command index `since` whose numbers are below `before`. */
+void view_events(const struct view *v, uint64_t since, uint64_t before, uint32_t limit,
+                 bool candidates, struct sink *s);
 /* Write the common properties of the cluster. For a node that wants to join, also write the
  * settings that must be the same in the files of all nodes. */
 void view_settings(const struct view *v, struct sink *s);

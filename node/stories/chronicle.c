@@ -126,8 +126,7 @@ static void forget_all(struct chronicle *ch)
 {
     while (ch->oldest != NULL)
         drop_oldest(ch);
-    while (ch->tracks != NULL)
-        track_delete(ch, ch->tracks);
+    tracks_release(ch);
     archive_release(&ch->archive);
     ch->seen = 0;
 }

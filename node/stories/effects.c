@@ -30,6 +30,19 @@ void track_delete(struct chronicle *ch, struct track *t)
     free(t);
 }
 
+void tracks_release(struct chronicle *ch)
+{
+    struct track *t = ch->tracks;
+
+    HASH_CLEAR(hh, ch->tracks);
+    while (t != NULL) {
+        struct track *next = t->hh.next;
+
+        free(t);
+        t = next;
+    }
+}
+
 static void story_add_effect(struct story *s, struct effect *effect)
 {
     unsigned count = s->effect_count++;
@@ -86,13 +99,11 @@ void effects_settle(struct track *t, uint64_t now_ms)
 
 void effects_cut_short(struct chronicle *ch)
 {
-    while (ch->tracks != NULL) {
-        struct effect *effect = ch->tracks->last;
-
-        for (; effect != NULL && effect->open; effect = effect_close(effect))
+    for (struct track *t = ch->tracks; t != NULL; t = t->hh.next)
+        for (struct effect *effect = t->last; effect != NULL && effect->open;
+             effect = effect_close(effect))
             effect->unknown = effect->story->incomplete = true;
-        track_delete(ch, ch->tracks);
-    }
+    tracks_release(ch);
 }
 
 void effects_forget(struct chronicle *ch, const struct story *s)

@@ -53,6 +53,7 @@ struct story *story_to_continue(const struct folding *f, enum story_kind kind, u
 
 struct track *track_of(struct chronicle *ch, uint64_t group); /* Makes it if there is none. */
 void track_delete(struct chronicle *ch, struct track *t);
+void tracks_release(struct chronicle *ch);
 /* Make `s` the story of the group, with a new effect, or with the one that it has had last. */
 struct effect *effect_begin(const struct folding *f, struct story *s, struct track *t,
                             const char *name, uint32_t owner);

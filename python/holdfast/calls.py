@@ -596,12 +596,14 @@ class EventsCalls(Family[Read, Changed]):
         since: int | None = None,
         limit: int | None = None,
         candidates: bool | None = None,
+        before: int | None = None,
         stale: bool | None = None,
     ) -> Read:
         return self._read("events.list", {
             "since": since,
             "limit": limit,
             "candidates": candidates,
+            "before": before,
             "stale": stale,
         })
 

@@ -252,6 +252,9 @@ static const struct {
     {"type.list", "[" TYPE "]"},
     {"type.get", TYPE},
     {"events.list", "[" EVENT "]"},
+    {"stories.list",
+     "[{\"id\":7,\"stamp_ms\":1700000000000,\"mark\":\"ok\",\"title\":\"n1 came up\","
+     "\"text\":\"\",\"count\":0,\"effects\":[]}]"},
     {"events.follow", "{}"},
     {"cluster.get",
      "{\"name\":\"demo\",\"properties\":{\"QuarantineThreshold\":3,\"UtcOffset\":-60}}"},

@@ -23,7 +23,7 @@ Test(complete, offers_nouns_verbs_and_options)
     OFFERS(NULL,
            "cluster\nnode\ngroup\nresource\noperation\nwait\nfence\naccess\ntoken\nwhoami\n"
            "user\nlogin\nlogout\nnetwork\nregistry\ntype\nexport\nplan\napply\n"
-           "watch\nevents\nwhy\nreplay\nwhat-if\n",
+           "watch\nevents\nstories\nwhy\nreplay\nwhat-if\n",
            "");
     OFFERS(NULL, "group\n", "--json", "g");
     OFFERS(NULL, "online\noffline\n", "group", "o");

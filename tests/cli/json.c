@@ -99,6 +99,7 @@ static const char *const lines[][8] = {
     {"type", "list"},
     {"type", "show", "process"},
     {"events"},
+    {"stories"},
     {"watch"},
     {"export"},
 };

@@ -18,7 +18,7 @@ from test_clusapi_programs import compile_program
 
 KILLS = int(os.environ.get("HOLDFAST_TEST_KILLS", "4"))
 MEASURES = "HOLDFAST_TEST_KILLS" in os.environ  # Times mean nothing beside other tests.
-EVENTS_KEPT = 512
+EVENTS_KEPT = 2048  # As many as a follower is sent when it comes back.
 ONLINE, OFFLINE = 2, 3
 
 Line = collections.namedtuple("Line", "ns word name number")

@@ -114,7 +114,7 @@ static bool show(struct cluster *c)
     view_nodes(&v, &m.sink);
     view_groups(&v, &m.sink);
     view_resources(&v, NULL, VIEW_ALL, &m.sink);
-    view_events(&v, 0, UINT32_MAX, true, &m.sink);
+    view_events(&v, 0, UINT64_MAX, UINT32_MAX, true, &m.sink);
     view_fencing(&v, &m.sink);
     MUST(msgpack_read(shown.data, shown.len, &a, &tree) == 0);
     leaks = memmem(shown.data, shown.len, PLANTED, strlen(PLANTED)) != NULL;

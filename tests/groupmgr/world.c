@@ -95,7 +95,8 @@ const struct event *world_operation_event(const struct world *w, uint64_t id)
     const struct event *found = NULL;
 
     for (unsigned i = 0; i < cluster_event_count(w->cluster); i++)
-        if (cluster_event(w->cluster, i)->operation == id)
+        if (cluster_event(w->cluster, i)->operation == id &&
+            cluster_event(w->cluster, i)->object == OBJECT_GROUP)
             found = cluster_event(w->cluster, i);
     return found;
 }

@@ -269,7 +269,7 @@ Test(views, an_operation_that_has_ended_is_told_while_its_end_is_kept)
     report(&t, "db", REPORT_OFFLINE);
     report(&t, "ip", REPORT_OFFLINE);
     uint64_t ended_ms = t.now_ms;
-    view_events(&t.view, 0, 1, false, &t.to.sink);
+    view_events(&t.view, 0, UINT64_MAX, 1, false, &t.to.sink);
     cr_expect_eq(value_number(&written(&t)->items[0], "operation"), id);
     begin(&t, COMMAND_GROUP_ONLINE, 0);
     v = expect_ended(&t, id, "done");
@@ -341,7 +341,7 @@ Test(views, events_name_a_node_that_was_evicted)
     report(&t, "db", REPORT_ONLINE);
     cr_assert_eq(apply(&t, &(struct command){.kind = COMMAND_NODE_EVICT, .name = "a"}), 0);
     cr_assert_null(cluster_node(t.cluster, 1));
-    view_events(&t.view, 0, 1000, true, &t.to.sink);
+    view_events(&t.view, 0, UINT64_MAX, 1000, true, &t.to.sink);
     v = written(&t);
     for (uint32_t i = 0; i < v->len; i++)
         named += value_is_str(value_get(&v->items[i], "name"), "db") &&
@@ -454,7 +454,7 @@ Test(views, events_name_their_command)
     const struct value *v;
 
     stage_setup(&t);
-    view_events(&t.view, 0, 100, true, &t.to.sink);
+    view_events(&t.view, 0, UINT64_MAX, 100, true, &t.to.sink);
     v = written(&t);
     cr_assert_gt(v->len, 5u);
     expect_str(&v->items[v->len - 1], "command", "report");
@@ -520,7 +520,7 @@ Test(views, a_group_tells_that_it_waits_for_a_budget)
     v = value_get_map(value_get_map(written(&t), "nowhere"), "why");
     expect_str(v, "cause", "no-other-node");
     expect_str(v, "cause_text", text);
-    view_events(&t.view, 0, 100, false, &t.to.sink);
+    view_events(&t.view, 0, UINT64_MAX, 100, false, &t.to.sink);
     v = written(&t);
     for (uint32_t i = 0; i < v->len; i++)
         told |= value_is_str(value_get(&v->items[i], "cause_text"), text);

@@ -95,7 +95,7 @@ const struct schema schemas[] = {
      "number:int " EVENT_FIELDS},
     {"AttentionItem", "One thing that needs care.",
      "key,kind,object,text:text severity:critical|warning|notice names:[text] "
-     "count,since_ms,until_ms:int does,advice:text?"},
+     "count,since_ms,until_ms:int does,advice:text? title:text actions:[map]"},
     {"Attention", "What needs care, the worst first.",
      "index:int quorum:bool copy:Copy items:[AttentionItem]"},
     {"Status", "The cluster with its nodes and groups.",
