@@ -23,7 +23,7 @@ static uint32_t one_of(struct stage *s, struct words *w, const char *const *choi
     stage_alarm(s, "\"%s\" instead of a word like \"%s\"", words_peek(w)->text, choices[0]);
 }
 
-static const char *const levels[] = {"none", "read", "full", NULL};
+static const char *const levels[] = {"none", "read", "operate", "full", NULL};
 
 /* caller cluster|root|unix|key|plain|guest [UID|KEY] [in GID]... [subject] [at NODE-ID] */
 static void take_caller(struct stage *s, struct words *w)
@@ -77,11 +77,12 @@ static void take_change(struct stage *s, struct words *w, struct draft *d)
 {
     static const char *const changes[] = {"grant", "deny", "undeny", "remove", NULL};
     static const uint32_t flags[] = {0, ACCESS_DENY, ACCESS_UNDENY, ACCESS_REMOVE};
+    static const char *const grants[] = {"none", "read", "full", NULL}; /* enum access_change */
     uint32_t change = one_of(s, w, changes);
 
     d->kind = COMMAND_ACCESS_SET;
     d->name = needed(s, w, "a name");
-    d->flags = change == 0 ? one_of(s, w, levels) : flags[change];
+    d->flags = change == 0 ? one_of(s, w, grants) : flags[change];
 }
 
 static bool take_command(struct stage *s, struct words *w, struct draft *d)
