@@ -4,6 +4,7 @@
  * call is judged as the visitor's alone. The call must be the first of its connection, so nothing
  * that was begun with the rights of holdfast-web goes on; and rights_judge() refuses it to a
  * visitor, so there is no way back. docs/internals/identity.md has the whole argument. */
+#include <stdlib.h>
 #include <string.h>
 
 #include "base/error.h"
@@ -37,11 +38,12 @@ static const char *take_account(const struct value *params, struct arena *a, str
         return "`gids` has at most 1024 groups";
     who->gids = gids = arena_alloc(a, list->len * sizeof *gids);
     for (; who->gid_count < list->len; who->gid_count++) {
-        const struct value *gid = &list->items[who->gid_count];
+        const struct value *text = &list->items[who->gid_count];
+        unsigned long long gid = strtoull(text->str, NULL, 10);
 
-        if (gid->type != VALUE_UINT || gid->uint > UINT32_MAX)
-            return "`gids` is a list of numbers of groups";
-        gids[who->gid_count] = (uint32_t)gid->uint;
+        if (text->len == 0 || strspn(text->str, "0123456789") != text->len || gid > UINT32_MAX)
+            return "`gids` has the numbers of groups, each as a text of digits";
+        gids[who->gid_count] = (uint32_t)gid;
     }
     return NULL;
 }

@@ -77,8 +77,7 @@ static const struct method methods[] = {
 
     CALL("identity.get", NONE, READS, SERVE(identity)),
     CALL("identity.assume", WEB, READS, SERVE(assume), NEEDS(TEXT, "kind"), NEEDS(NAME, "address"),
-         TEXT("role"), NAMED("name"), INTEGER("uid"), PARAM("gids", PARAM_LIST, OPTIONAL),
-         TEXT("key"), TEXT("subject")),
+         TEXT("role"), NAMED("name"), INTEGER("uid"), TEXTS("gids"), TEXT("key"), TEXT("subject")),
     CALL("access.list", READ, READS, SERVE(access_list)),
     CALL("access.grant", FULL, CHANGES, BUILD(ACCESS_SET, access_grant), NAME, TEXT("access")),
     CALL("access.deny", FULL, CHANGES, BUILD(ACCESS_SET, access_deny), NAME),

@@ -111,7 +111,7 @@ class IdentityCalls(Family[Read, Changed]):
         role: str | None = None,
         name: str | None = None,
         uid: int | None = None,
-        gids: Sequence[Any] | None = None,
+        gids: Texts | None = None,
         key: str | None = None,
         subject: str | None = None,
         stale: bool | None = None,

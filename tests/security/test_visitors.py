@@ -52,7 +52,8 @@ class Visited(Secured):
 
 
 def account(role, name="alice", uid=4201, gids=(4200,)):
-    return {"kind": "password", "name": name, "uid": uid, "gids": list(gids), "role": role}
+    return {"kind": "password", "name": name, "uid": uid, "role": role,
+            "gids": [str(gid) for gid in gids]}
 
 
 def denied_of(rpc):

@@ -6,7 +6,7 @@
 #include "web/login/private.h"
 #include "web/login/verdicts.h"
 
-static void visitor_write(const struct visitor *v, struct sink *s)
+static void visitor_write(const struct visitor *v, struct arena *a, struct sink *s)
 {
     const struct account *account = v->account;
 
@@ -21,7 +21,7 @@ static void visitor_write(const struct visitor *v, struct sink *s)
         sink_kv_uint(s, "uid", account->uid);
         sink_kv_array(s, "gids", account->gid_count);
         for (unsigned i = 0; i < account->gid_count; i++)
-            sink_uint(s, account->gids[i]);
+            sink_str(s, arena_printf(a, "%u", account->gids[i]));
     } else {
         sink_kv_str(s, "key", key_id_text(&v->key).text);
         sink_kv_str(s, "subject", v->subject);
@@ -36,7 +36,7 @@ static uint32_t assume(struct client *c, const struct visitor *v, struct arena *
     struct msgpack_sink m;
 
     msgpack_sink_init(&m, &params);
-    visitor_write(v, &m.sink);
+    visitor_write(v, a, &m.sink);
     uint32_t code =
         client_call(c, "identity.assume", &params, LINK_READ_MS, a, ret_you, ret_message);
     bytes_release(&params);
