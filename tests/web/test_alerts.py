@@ -16,6 +16,7 @@ from harness import BIN, Cluster, wait_for
 
 SENDERS = pathlib.Path(__file__).resolve().parents[2] / "web" / "alerts" / "senders"
 NODES = ("n1", "n2", "n3")
+LEDGER = "Holdfast\\Alerts"
 
 
 class Mailbox:
@@ -67,6 +68,16 @@ def failed(cluster, name):
         yield
     finally:
         cluster.cli("n1", "group", "offline", name, "--wait")
+
+
+@pytest.fixture
+def ledger(cluster):
+    """Takes a step of registry.write. The ledger is deleted after the test."""
+    def write(**step):
+        with contextlib.closing(cluster.rpc("n1")) as rpc:
+            rpc.call("registry.write", steps=[step])
+    yield write
+    cluster.cli("n1", "registry", "delete", "Holdfast")
 
 
 def states(box, name):
@@ -252,3 +263,11 @@ def test_the_webhook_posts_the_alert_and_fails_if_that_is_refused(box, status):
             server.shutdown()
     assert (done.returncode == 0) == (status == 204), done.stderr
     assert [m["kind"] for m in posted] == ["test"]
+
+
+def test_an_end_is_told_for_a_node_that_is_up_and_tells_no_more(cluster, box, ledger):
+    box.program("note", box.note)
+    with failed(cluster, "left"), box.web(cluster, "n1"):
+        begun = box.wait(names=["left"])
+    with box.web(cluster, "n2"):
+        assert box.wait(names=["left"], state="ends")["id"] == begun["id"]

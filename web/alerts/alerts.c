@@ -108,8 +108,8 @@ static void own_told_set(struct round *r, const char *key, const struct value *m
     sink_value(&m.sink, &kept);
 }
 
-/* An item that this node has not seen is ended only by the node that told it, or for one that is
- * gone. */
+/* An item that only other nodes may be able to see is ended by the node that told it, or for one
+ * that is gone. */
 static bool may_end(const char *key, bool has_seen, void *data)
 {
     struct round *r = data;
@@ -119,7 +119,7 @@ static bool may_end(const char *key, bool has_seen, void *data)
     if (!look_can_miss(&r->look, key))
         return false;
     return has_seen || told == NULL || strcmp(teller, r->look.teller.node) == 0 ||
-           look_node_is_gone(r->alerts->web, teller);
+           look_is_common(r->alerts->web, told) || look_node_is_gone(r->alerts->web, teller);
 }
 
 /* ---------------------------------------------------------------------- telling */

@@ -29,6 +29,8 @@ void look_narrow(struct look *l, struct arena *a);
 bool look_is_own(const char *key);
 /* Return whether the look would have the item `key` if that were there. */
 bool look_can_miss(const struct look *l, const char *key);
+/* Return whether a whole look of this node would have `item` if another node's has it. */
+bool look_is_common(const struct web *web, const struct value *item);
 /* Return whether the node `name` is Down, or no member. */
 bool look_node_is_gone(const struct web *web, const char *name);
 
