@@ -271,3 +271,14 @@ def test_an_end_is_told_for_a_node_that_is_up_and_tells_no_more(cluster, box, le
         begun = box.wait(names=["left"])
     with box.web(cluster, "n2"):
         assert box.wait(names=["left"], state="ends")["id"] == begun["id"]
+
+
+def test_what_a_node_has_told_alone_is_not_repeated_while_another_tries(cluster, box, ledger):
+    box.program("note", f"{box.note}; [ $HOLDFAST_NODE = n1 ]")
+    ledger(do="set", key=LEDGER, value="Turn", type=3, data=b"damaged")
+    with box.web(cluster, "n1"), failed(cluster, "solo"):
+        box.wait(names=["solo"], node="n1")
+        ledger(do="delete", key=LEDGER, value="Turn")
+        with box.web(cluster, "n2"):
+            box.wait(2, names=["solo"], node="n2")
+        assert len(box.told(names=["solo"], node="n1")) == 1

@@ -47,7 +47,7 @@ struct round {
     struct look look;
     struct turn turn;
     bool has_ledger;
-    struct value own_told, told; /* Maps; `told` has the own ones, too. */
+    struct value own_told, told; /* Maps; `told` has the own ones first, then the ledger's. */
 };
 
 /* Log `text`, unless it was the last complaint. */
@@ -62,15 +62,22 @@ static void complain(struct alerts *a, const char *text)
 
 /* ---------------------------------------------------------------- what was told */
 
+static void told_add(struct round *r, const struct value *map)
+{
+    for (uint32_t i = 0; i < map->len; i++)
+        tree_put(&r->arena, &r->told, map->pairs[i].key.str, map->pairs[i].value);
+}
+
 static void read_told(struct round *r)
 {
     struct alerts *a = r->alerts;
     const struct value *own;
+    struct value shared = TREE_MAP;
     uint32_t code = ERROR_NOT_READY;
 
     r->told = r->own_told = TREE_MAP;
     if (r->look.is_whole)
-        code = ledger_read(a->web->link, &r->arena, &r->turn, &r->told);
+        code = ledger_read(a->web->link, &r->arena, &r->turn, &shared);
     r->has_ledger = code == 0;
     if (code == ERROR_INVALID_DATA)
         complain(a, "the registry's key Holdfast\\Alerts is damaged, so each node tells by itself: "
@@ -88,8 +95,9 @@ static void read_told(struct round *r)
     if (a->own_told.len > 0 &&
         msgpack_read(a->own_told.data, a->own_told.len, &r->arena, &own) == 0)
         r->own_told = *own;
-    for (uint32_t i = 0; i < r->own_told.len; i++)
-        tree_put(&r->arena, &r->told, r->own_told.pairs[i].key.str, r->own_told.pairs[i].value);
+    /* Of a key that both have, the own entry counts: tell() changes only that one. */
+    told_add(r, &r->own_told);
+    told_add(r, &shared);
 }
 
 /* Keep `message` under `key`, or forget the key if it is NULL. */
