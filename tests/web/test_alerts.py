@@ -282,3 +282,14 @@ def test_what_a_node_has_told_alone_is_not_repeated_while_another_tries(cluster,
         with box.web(cluster, "n2"):
             box.wait(2, names=["solo"], node="n2")
         assert len(box.told(names=["solo"], node="n1")) == 1
+
+
+def test_an_entry_of_the_ledger_that_is_no_message_does_no_harm(cluster, box, ledger):
+    box.program("note", box.note)
+    teller = b"\xa4node\xa4gone"
+    for name, data in ("a", b"\x82\x01\x02" + teller), \
+            ("b", b"\x82\xa4text\x81\x01\x02" + teller):
+        ledger(do="set", key=LEDGER + "\\Told", value=name, type=3, data=data)
+    with box.web(cluster, "n1"), failed(cluster, "beside"):
+        box.wait(names=["beside"])
+        box.wait(state="ends", title=None)

@@ -64,6 +64,15 @@ static uint32_t read_turn(struct link *link, struct arena *a, struct turn *ret)
     return ret->hold_ms > HOLD_MS_MAX ? ERROR_INVALID_DATA : code;
 }
 
+/* Whoever has full access can write anything into the registry. */
+static bool is_message(const struct value *v)
+{
+    for (uint32_t i = 0; v->type == VALUE_MAP && i < v->len; i++)
+        if (v->pairs[i].key.type != VALUE_STR)
+            return false;
+    return v->type == VALUE_MAP;
+}
+
 uint32_t ledger_read(struct link *link, struct arena *a, struct turn *ret_turn,
                      struct value *ret_told)
 {
@@ -79,7 +88,7 @@ uint32_t ledger_read(struct link *link, struct arena *a, struct turn *ret_turn,
         size_t len;
 
         if (value_get_bin(&values.items[i], "data", &data, &len) &&
-            msgpack_read(data, len, a, &message) == 0 && message->type == VALUE_MAP)
+            msgpack_read(data, len, a, &message) == 0 && is_message(message))
             tree_put(a, ret_told, tree_text_at(&values.items[i], "name"), *message);
     }
     return code;
