@@ -113,7 +113,7 @@ static bool check_tables(struct remote *r, const struct planned *p)
     return ok;
 }
 
-static bool is_about_state(const struct step *step)
+bool step_is_about_state(const struct step *step)
 {
     return step_is_start(step) || step_is_stop(step) ||
            value_get(&step->params, "persistent") != NULL;
@@ -135,7 +135,7 @@ static bool check_steps(struct remote *r, const struct planned *p,
 
         if (is_call(step, "group.create") && removed > p->approved_index)
             return refuse_changed(r, p, step->name, "a group was deleted or renamed", removed);
-        if (!is_about_state(step))
+        if (!step_is_about_state(step))
             continue;
         struct value group = tree_find_sorted(&groups, step->group);
         uint64_t index = value_number(&group, "wanted_index");

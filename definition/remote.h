@@ -71,6 +71,8 @@ bool planned_apply(struct remote *r, struct planned *p);
 /* Note that the caller itself has changed an object of the plan, by the command `index`, so that
  * this change refuses no step. */
 void planned_note_change(struct planned *p, const char *noun, const char *name, uint64_t index);
+/* Return whether `step` starts or stops something, or sets whether that is wanted online. */
+bool step_is_about_state(const struct step *step);
 /* Wait for the end of the operations. Fails unless all that the steps have started is Online
  * then, and all that they have stopped is Offline. */
 bool planned_await(struct remote *r, const struct planned *p);

@@ -220,7 +220,7 @@ void view_resource_brief(const struct view *v, const struct resource *r, enum vi
         view_resource_name(r, s);
         return;
     }
-    sink_map(s, 20 + POLICY_PAIRS + 4 * (detail == VIEW_ALL));
+    sink_map(s, 20 + POLICY_PAIRS + 5 * (detail == VIEW_ALL));
     sink_kv_uint(s, "id", r->id);
     sink_kv_str(s, "name", r->name);
     sink_kv_str(s, "group", r->group->name);
@@ -254,6 +254,7 @@ void view_resource_brief(const struct view *v, const struct resource *r, enum vi
         const struct type *t = secrets_type_of(v->cluster, r, &a);
 
         view_index("changed_index", r->changed_index, s);
+        view_index("wanted_index", r->group->wanted_index, s);
         view_properties(t, r, s);
         view_pending(t, r, s);
         arena_release(&a);

@@ -202,6 +202,25 @@ def test_conditions_keep_an_update_from_being_lost(api):
     api("PATCH", "/groups/shared", {}, 400, If_Match='W/"1"')
 
 
+@pytest.mark.parametrize("kind", ["groups", "resources"])
+def test_an_editor_does_not_start_what_was_stopped_meanwhile(api, kind):
+    name = f"halted-{kind}"
+    path = f"/{kind}/{name}"
+    api("PUT", f"/groups/{name}", {"resources": [{"name": name, "type": "dummy"}]})
+    api.run("POST", f"/groups/{name}/online")
+    read = api("GET", path + "/settings")
+    edited = {**read.json, "properties": {"Description": "edited"}}
+    api.run("POST", path + "/offline")
+
+    api("PUT", path, edited, 412, If_Match=read.headers["ETag"])
+    assert api.get(path)["state"] == "Offline"
+    api("PATCH", path, {"properties": {"Description": "other"}}, 200, If_Match=read.headers["ETag"])
+    api.run("POST", path + "/online")
+    api.run("POST", path + "/offline")
+    api.end_of(api("PUT", path, edited, 202, If_Match=api("GET", path).headers["ETag"]))
+    assert api.get(path)["state"] == "Online"
+
+
 def test_of_editors_who_have_read_the_same_only_one_wins(api, web):
     api("PUT", "/groups/raced", {})
     tag = {"If-Match": api("GET", "/groups/raced").headers["ETag"]}

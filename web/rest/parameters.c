@@ -111,11 +111,16 @@ static bool read_body(struct rest *r)
 }
 
 /* Read one ETag. A shell easily drops its quotation marks, so they may be missing. */
-static bool read_tag(const char *text, uint64_t *ret)
+static bool read_tag(struct rest *r, const char *text)
 {
     bool quoted = scan_text(&text, "\"");
 
-    return scan_u64(&text, ret) && *ret != 0 && strcmp(text, quoted ? "\"" : "") == 0;
+    if (!scan_u64(&text, &r->expect) || r->expect == 0)
+        return false;
+    r->expect_wanted = r->expect;
+    if (scan_text(&text, "-") && !scan_u64(&text, &r->expect_wanted))
+        return false;
+    return strcmp(text, quoted ? "\"" : "") == 0;
 }
 
 static bool read_conditions(struct rest *r)
@@ -128,7 +133,7 @@ static bool read_conditions(struct rest *r)
     r->must_be_new = none_match != NULL;
     if (match != NULL && !endpoint_takes_if_match(e))
         return REST_REFUSE(r, "%s %s takes no If-Match", e->verb, e->path);
-    if (match != NULL && strcmp(match, "*") != 0 && !read_tag(match, &r->expect))
+    if (match != NULL && strcmp(match, "*") != 0 && !read_tag(r, match))
         return REST_REFUSE(r, "If-Match must be * or one ETag, such as \"17\"");
     if (none_match != NULL &&
         (strcmp(none_match, "*") != 0 || e->body == NULL || (e->traits & ENDPOINT_CREATES) == 0))

@@ -63,6 +63,24 @@ static bool claim(struct rest *r, struct planned *p, const struct target *t)
     return reply != NULL;
 }
 
+/* Refuse a plan that would undo a start or stop that has come after the ETag in If-Match. */
+static bool check_wanted(struct rest *r, const struct plan *plan, const struct target *t)
+{
+    unsigned i = 0;
+
+    while (i < plan->step_count && !step_is_about_state(&plan->steps[i]))
+        i++;
+    if (r->expect == 0 || i == plan->step_count)
+        return true;
+    /* The target was read before the plan was made, and may have been stopped in between. */
+    const struct value *now = rest_call(r, arena_printf(r->arena, "%s.get", t->noun), &r->params);
+    if (now != NULL && value_number(now, "wanted_index") > r->expect_wanted)
+        http_problem(r->x, 412, ERROR_REVISION_MISMATCH,
+                     "%s was started or stopped at index %" PRIu64 ", after the ETag was read",
+                     plan->steps[i].group, value_number(now, "wanted_index"));
+    return r->x->status == 0;
+}
+
 static bool creates(const struct plan *plan, const struct target *t)
 {
     for (unsigned i = 0; i < plan->difference_count; i++)
@@ -79,6 +97,8 @@ static void apply(struct rest *r, struct remote *remote, struct planned *p, cons
         http_problem(r->x, 412, ERROR_OBJECT_ALREADY_EXISTS, "%s %s exists", t->noun, t->name);
         return;
     }
+    if (!check_wanted(r, &p->plan, t))
+        return;
     if (applies && changes && ((r->expect != 0 && !claim(r, p, t)) || !planned_apply(remote, p)))
         return;
     rest_answer_planned(r, p, applies, applies && creates(&p->plan, t) ? 201 : 200);

@@ -29,6 +29,19 @@ void rest_tell_tag(struct rest *r, uint64_t index)
         http_add_header(r->x, "ETag", arena_printf(r->arena, "\"%" PRIu64 "\"", index));
 }
 
+/* A start or stop changes `persistent`, which a PUT would set back, and not `changed_index`. */
+void rest_tell_tag_of(struct rest *r, const struct value *object)
+{
+    uint64_t changed = value_number(object, "changed_index");
+    uint64_t wanted = value_number(object, "wanted_index");
+
+    if (wanted <= changed)
+        rest_tell_tag(r, changed);
+    else
+        http_add_header(r->x, "ETag",
+                        arena_printf(r->arena, "\"%" PRIu64 "-%" PRIu64 "\"", changed, wanted));
+}
+
 static void answer_with(struct rest *r, const char *method)
 {
     const struct value *answer = rest_tell_index(r) ? rest_call(r, method, &r->params) : NULL;
@@ -36,7 +49,7 @@ static void answer_with(struct rest *r, const char *method)
     if (answer == NULL)
         return;
     if ((r->endpoint->traits & ENDPOINT_TAGGED) != 0)
-        rest_tell_tag(r, value_number(answer, "changed_index"));
+        rest_tell_tag_of(r, answer);
     http_answer_json(r->x, 200, answer);
 }
 

@@ -17,6 +17,7 @@ struct rest {
     struct value options;     /* Likewise, those of the endpoint itself, `stale` and `dry_run`. */
     const struct value *body; /* A map. */
     uint64_t expect;          /* The number in If-Match; 0: none. */
+    uint64_t expect_wanted;   /* Its second number, a `wanted_index`; without one, `expect`. */
     bool must_exist;          /* If-Match was sent, be it `*`. */
     bool must_be_new;         /* If-None-Match: * */
     struct client *client;    /* To the daemon; NULL until the first call. */
@@ -63,6 +64,8 @@ struct remote rest_remote(struct rest *r);
 bool rest_tell_index(struct rest *r);
 /* Add `index` as the ETag, unless it is 0. (read.c) */
 void rest_tell_tag(struct rest *r, uint64_t index);
+/* Add the ETag of `object`, an answer of the daemon. (read.c) */
+void rest_tell_tag_of(struct rest *r, const struct value *object);
 /* Return whether `reply`, the answer to a change, says that an operation goes on. (change.c) */
 bool rest_goes_on(const struct value *reply);
 /* Answer with 202, `body`, and the place of the operation that `reply` has begun. (change.c) */

@@ -54,7 +54,8 @@ const struct schema schemas[] = {
      "~owner,text,expression,obstacle:text? ~providers,refused,status,type_missing_on:[text] "
      "~possible:[text]? ~properties,pending_properties:map ~why:Why? ~verdict,recovery:map? "
      "~state_code,status_code,since_ms,code,operation,pid,restarts,"
-     "restarts_since_ms,restart_at_ms,retry_at_ms,ending_at_ms:int ~changed_index:int? "
+     "restarts_since_ms,restart_at_ms,retry_at_ms,ending_at_ms:int "
+     "~changed_index,wanted_index:int? "
      "~locked,waits_turn,maintenance,tells_ready,may_still_run:bool"},
     {"ResourcePage", "A page of resources. `next` is `after` for the next one, or null.",
      "items:[Resource] next:text?"},

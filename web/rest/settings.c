@@ -235,6 +235,6 @@ void rest_read_settings(struct rest *r)
     } else {
         settings = resource_settings(r->arena, object, &table);
     }
-    rest_tell_tag(r, value_number(object, "changed_index"));
+    rest_tell_tag_of(r, object);
     http_answer_json(r->x, 200, &settings);
 }
