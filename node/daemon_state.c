@@ -348,6 +348,13 @@ static void on_confirmed(uint64_t position, void *data)
     doubt_settle(&d->doubt, position);
 }
 
+static void on_returned(enum story_kind kind, uint64_t away_ms, void *data)
+{
+    const struct daemon *d = data;
+
+    metrics_on_return(d->metrics, kind, away_ms);
+}
+
 struct replica_listener daemon_replica_listener(struct daemon *d)
 {
     return (struct replica_listener){.command = on_command,
@@ -358,5 +365,6 @@ struct replica_listener daemon_replica_listener(struct daemon *d)
                                      .holders = copy_holders,
                                      .outvoted = on_outvoted,
                                      .confirmed = on_confirmed,
+                                     .returned = on_returned,
                                      .data = d};
 }

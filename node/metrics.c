@@ -5,8 +5,10 @@
 #include <stdlib.h>
 #include <uthash.h>
 
+#include "base/clock.h"
 #include "base/histogram.h"
 #include "base/memory.h"
+#include "base/tally.h"
 #include "net/rpc.h"
 
 #define MS(ms) ((uint64_t)(ms)*1000)
@@ -22,43 +24,14 @@ static const struct histogram_scale margin_scale = {
 static const struct histogram_scale share_scale = {
     {PERCENT(5), PERCENT(10), PERCENT(25), PERCENT(50), PERCENT(75), PERCENT(90)}};
 
-/* ------------------------------------------------------------------ tallies */
+/* From the move of an address to a database that recovers. */
+static const struct histogram_scale away_scale = {{MS(100), MS(500), MS(1000), MS(2500), MS(5000),
+                                                   MS(10000), MS(30000), MS(60000), MS(300000),
+                                                   MS(1800000)}};
 
-enum { TALLY_KEYS_MAX = 12 };
-
-/* Counts by cause or by code. Keys that come when all places are taken are counted together. */
-struct tally {
-    unsigned used;
-    uint32_t keys[TALLY_KEYS_MAX];
-    uint64_t counts[TALLY_KEYS_MAX], others;
-};
-
-static void tally_add(struct tally *t, uint32_t key)
-{
-    unsigned at = 0;
-
-    while (at < t->used && t->keys[at] != key)
-        at++;
-    if (at == TALLY_KEYS_MAX) {
-        t->others++;
-        return;
-    }
-    t->used += at == t->used;
-    t->keys[at] = key;
-    t->counts[at]++;
-}
-
-static void tally_write(const struct tally *t, void (*write_key)(uint32_t key, struct sink *s),
-                        struct sink *s)
-{
-    sink_map(s, t->used + (t->others != 0));
-    for (unsigned i = 0; i < t->used; i++) {
-        write_key(t->keys[i], s);
-        sink_uint(s, t->counts[i]);
-    }
-    if (t->others != 0)
-        sink_kv_uint(s, "other", t->others);
-}
+/* The causes are few, so that each has a histogram from the start: a query sees only its rise. */
+enum away { AWAY_OTHER, AWAY_NODE, AWAY_FAILURE, AWAY_MOVE, AWAY_RESTART, AWAY_COUNT };
+static const char *const away_names[AWAY_COUNT] = {"other", "node", "failure", "move", "restart"};
 
 /* ------------------------------------------------------------------- counts */
 
@@ -84,7 +57,8 @@ struct method_counts {
 
 struct metrics {
     uint32_t self;
-    struct histogram margin, share;
+    uint64_t started_ms; /* Wall-clock time. */
+    struct histogram margin, share, away[AWAY_COUNT];
     uint64_t lapses[CAUSE_COUNT];
     uint32_t leader; /* The last one known, */
     uint64_t term;   /* and its term. */
@@ -99,8 +73,11 @@ struct metrics *metrics_new(uint32_t self)
     struct metrics *m = xcalloc(1, sizeof *m);
 
     m->self = self;
+    m->started_ms = clock_wall_ms();
     m->margin.scale = &margin_scale;
     m->share.scale = &share_scale;
+    for (unsigned i = 0; i < AWAY_COUNT; i++)
+        m->away[i].scale = &away_scale;
     return m;
 }
 
@@ -262,6 +239,19 @@ static void on_resource_event(struct metrics *m, const struct event *e, bool liv
         resource_forget(m, r);
 }
 
+void metrics_on_return(struct metrics *m, enum story_kind kind, uint64_t away_ms)
+{
+    static const enum away causes[] = {
+        [STORY_DEPARTURE] = AWAY_NODE, [STORY_LAPSE] = AWAY_NODE,
+        [STORY_RECOVERY] = AWAY_NODE,  [STORY_FAILURE] = AWAY_FAILURE,
+        [STORY_MOVE] = AWAY_MOVE,      [STORY_PAUSE] = AWAY_MOVE,
+        [STORY_RESUME] = AWAY_MOVE,    [STORY_FAILBACK] = AWAY_MOVE,
+        [STORY_RESTART] = AWAY_RESTART};
+
+    histogram_add(&m->away[kind < sizeof causes / sizeof causes[0] ? causes[kind] : AWAY_OTHER],
+                  MS(away_ms));
+}
+
 void metrics_on_command(struct metrics *m, const struct cluster *c, bool live)
 {
     unsigned count = cluster_change_count(c);
@@ -327,11 +317,18 @@ static void write_lapses(const struct metrics *m, struct sink *s)
 
 void metrics_write_node(const struct metrics *m, struct sink *s)
 {
+    sink_kv_uint(s, "started_ms", m->started_ms);
+    sink_kv_uint(s, "cpu_ms", clock_cpu_ms());
     sink_str(s, "lease_margin");
     histogram_write(&m->margin, s);
     sink_str(s, "lease_share");
     histogram_write(&m->share, s);
     write_lapses(m, s);
+    sink_kv_map(s, "away", AWAY_COUNT);
+    for (unsigned i = 0; i < AWAY_COUNT; i++) {
+        sink_str(s, away_names[i]);
+        histogram_write(&m->away[i], s);
+    }
     sink_kv_uint(s, "leader_changes", m->leader_changes);
     sink_kv_map(s, "requests", HASH_COUNT(m->methods));
     for (const struct method_counts *c = m->methods; c != NULL; c = c->hh.next) {

@@ -12,6 +12,7 @@
 
 #include "base/value.h"
 #include "groupmgr/groupmgr.h"
+#include "node/stories/story.h"
 
 struct metrics;
 struct rpc_request;
@@ -31,13 +32,15 @@ void metrics_on_lapse(struct metrics *m, enum cause cause);
 void metrics_on_leadership(struct metrics *m, uint32_t leader, uint64_t term);
 /* Count `request` when it is answered. `method` is static. */
 void metrics_on_request(struct metrics *m, const char *method, struct rpc_request *request);
+/* A group that had left by a story of `kind` runs again. */
+void metrics_on_return(struct metrics *m, enum story_kind kind, uint64_t away_ms);
 /* A command was applied to `c`. Unless `live`, the log is only being read again. */
 void metrics_on_command(struct metrics *m, const struct cluster *c, bool live);
 /* The state was replaced by `c`. */
 void metrics_on_restored(struct metrics *m, const struct cluster *c);
 
 /* Write METRICS_NODE_PAIRS pairs of a map: the counts that are not those of one object. */
-enum { METRICS_NODE_PAIRS = 5 };
+enum { METRICS_NODE_PAIRS = 8 };
 void metrics_write_node(const struct metrics *m, struct sink *s);
 /* Write METRICS_GROUP_PAIRS pairs of a map: the counts of group `id`. */
 enum { METRICS_GROUP_PAIRS = 2 };

@@ -90,6 +90,7 @@ uint64_t replica_origin(const struct replica *r)
 void replica_set_live(struct replica *r)
 {
     r->live = true;
+    chronicle_watch_returns(r->chronicle, r->listener.returned, r->listener.data);
 }
 
 bool replica_is_live(const struct replica *r)

@@ -18,6 +18,7 @@
 #include "consensus/consensus.h"
 #include "groupmgr/groupmgr.h"
 #include "node/copies.h"
+#include "node/stories/story.h"
 
 struct chronicle;
 struct replica;
@@ -50,6 +51,8 @@ struct replica_listener {
     void (*outvoted)(uint64_t position, const char *message, void *data);
     /* At `position` this copy had the digest of the majority. */
     void (*confirmed)(uint64_t position, void *data);
+    /* A group runs again: chronicle_return. Called only once the replica is live; may be NULL. */
+    void (*returned)(enum story_kind kind, uint64_t away_ms, void *data);
     void *data;
 };
 

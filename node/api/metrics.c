@@ -42,8 +42,16 @@ static void write_raft(struct consensus *c, struct sink *s)
     histogram_write(consensus_write_times(c), s);
 }
 
-/* Write the number of items for each kind, also where it is 0. */
-static void write_attention(const struct view *v, struct sink *s)
+/* Return whether items of `kind` rest on what this node sees itself, and not on its copy. */
+static bool is_first_hand(enum attention_kind kind)
+{
+    return kind == ATTENTION_NO_QUORUM || kind == ATTENTION_REFUSED_BY ||
+           kind == ATTENTION_NODE_AIO;
+}
+
+/* Write the number of items for each kind, also where it is 0. A copy that is not `current` counts
+ * for nothing: a node that is cut off would keep up an alert about what has long been mended. */
+static void write_attention(const struct view *v, bool current, struct sink *s)
 {
     unsigned counts[ATTENTION_KIND_COUNT][SEVERITY_NOTICE + 1] = {{0}};
     struct arena arena = {0};
@@ -53,7 +61,8 @@ static void write_attention(const struct view *v, struct sink *s)
     view_attention_facts(v, clock_wall_ms(), &arena, &facts);
     attention_find(&facts, &found);
     for (unsigned i = 0; i < found.count; i++)
-        counts[found.items[i].kind][found.items[i].severity]++;
+        if (current || is_first_hand(found.items[i].kind))
+            counts[found.items[i].kind][found.items[i].severity]++;
     attention_release(&found);
     arena_release(&arena);
     sink_kv_map(s, "attention", ATTENTION_KIND_COUNT);
@@ -72,7 +81,7 @@ static void write_attention(const struct view *v, struct sink *s)
 
 enum { OWN_PAIRS = 8 + METRICS_NODE_PAIRS };
 
-static void write_own(const struct api *a, const struct view *v, struct sink *s)
+static void write_own(const struct api *a, const struct view *v, bool current, struct sink *s)
 {
     const struct node *self = cluster_node(v->cluster, v->self);
     uint32_t lease_ms = self != NULL ? self->life.lease_ms : 0;
@@ -86,7 +95,7 @@ static void write_own(const struct api *a, const struct view *v, struct sink *s)
     sink_kv_uint(s, "epoch", a->config.epoch);
     sink_kv_uint(s, "lease_ms", lease_ms != 0 ? lease_ms : a->config.lease_ms);
     write_raft(v->consensus, s);
-    write_attention(v, s);
+    write_attention(v, current, s);
     metrics_write_node(a->config.metrics, s);
 }
 
@@ -219,7 +228,7 @@ void serve_metrics(const struct request *r)
     sink_kv_bool(&m.sink, "quorum", quorum);
     sink_kv_bool(&m.sink, "current", current);
     if (first)
-        write_own(a, &v, &m.sink);
+        write_own(a, &v, current, &m.sink);
     if (first && current)
         write_cluster(a, &v, &m.sink);
     if (current)

@@ -21,6 +21,11 @@ struct chronicle;
 struct chronicle *chronicle_new(void);
 void chronicle_free(struct chronicle *ch); /* NULL is fine. */
 
+/* Is told when a group runs again after `away_ms`. `kind` is that of the story by which it left. */
+typedef void (*chronicle_return)(enum story_kind kind, uint64_t away_ms, void *data);
+/* Tell `told` of each return from now on; NULL: nobody. */
+void chronicle_watch_returns(struct chronicle *ch, chronicle_return told, void *data);
+
 /* Take the events of `cmd`, which has just been applied to `c`. */
 void chronicle_on_command(struct chronicle *ch, const struct cluster *c, const struct command *cmd);
 /* Go on with `c`, which was read from a snapshot: take those of its kept events that are new. If

@@ -90,6 +90,24 @@ static struct effect *effect_close(struct effect *effect)
     return earlier;
 }
 
+void chronicle_watch_returns(struct chronicle *ch, chronicle_return told, void *data)
+{
+    ch->told = told;
+    ch->told_data = data;
+}
+
+/* Several stories may have had a part in one absence. It counts once, for the one that began it. */
+void effects_tell_return(const struct chronicle *ch, const struct track *t, uint64_t now_ms)
+{
+    const struct effect *first = NULL;
+
+    for (const struct effect *effect = t->last; effect != NULL; effect = effect->earlier)
+        if (effect->left_ms != 0 && (first == NULL || effect->left_ms <= first->left_ms))
+            first = effect;
+    if (ch->told != NULL && first != NULL && now_ms >= first->left_ms)
+        ch->told(first->story->kind, now_ms - first->left_ms, ch->told_data);
+}
+
 void effects_settle(struct track *t, uint64_t now_ms)
 {
     for (struct effect *effect = t->last; effect != NULL; effect = effect_close(effect))

@@ -25,6 +25,8 @@ struct chronicle {
     uint64_t seen;        /* Number of the last event that was taken. */
     struct silences silences;
     struct archive archive;
+    chronicle_return told; /* May be NULL. */
+    void *told_data;
 };
 
 /* The event that is being folded. `cluster` is the state after its command, or after a later one if
@@ -57,6 +59,9 @@ void tracks_release(struct chronicle *ch);
 /* Make `s` the story of the group, with a new effect, or with the one that it has had last. */
 struct effect *effect_begin(const struct folding *f, struct story *s, struct track *t,
                             const char *name, uint32_t owner);
+/* Tell the chronicle's watcher that the group runs again, if it was away. Call this before
+ * effects_settle(). */
+void effects_tell_return(const struct chronicle *ch, const struct track *t, uint64_t now_ms);
 /* End all open effects of the group: it is as it should be. */
 void effects_settle(struct track *t, uint64_t now_ms);
 /* End all open effects of all groups, because their ends will not be seen. */

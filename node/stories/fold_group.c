@@ -303,8 +303,11 @@ void fold_group(const struct folding *f)
         struct effect *effect = effect_begin(f, s, t, e->name, former);
 
         advance(f, effect, is_new);
-        if (settles(f, effect))
+        if (settles(f, effect)) {
+            if (state_runs(e->to))
+                effects_tell_return(f->chronicle, t, e->stamp_ms);
             effects_settle(t, e->stamp_ms);
+        }
         story_take(f, s);
     }
     if (e->cause == CAUSE_DELETED && e->command == COMMAND_GROUP_DELETE)

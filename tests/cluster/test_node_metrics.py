@@ -21,12 +21,12 @@ def group(c, node, name):
 def test_moves_and_restarts_are_counted_once_and_not_again_by_a_new_daemon():
     with Cluster(2, lease_ms=PATIENT_MS) as c:
         def move(to):
-            c.cli("n1", "group", "move", "web", "--to", to)
+            c.cli("n1", "group", "move", "web", "--to", to, "--wait")
 
         c.cli("n1", "group", "create", "web")
         c.cli("n1", "resource", "create", "web/server", "--type", "dummy")
         c.cli("n1", "resource", "set", "server", "RestartDelay=0", "RestartThreshold=1")
-        c.cli("n1", "group", "online", "web")
+        c.cli("n1", "group", "online", "web", "--wait")
         first = c.json("n1", "group", "show", "web")["owner"]
         other, = set(c.names) - {first}
         move(other)
@@ -41,9 +41,16 @@ def test_moves_and_restarts_are_counted_once_and_not_again_by_a_new_daemon():
             assert counted["failovers"] == 1
 
         wait_for(lambda: group(c, "n1", "web").get("state_code") == 0)
+        away = metrics(c, "n1")["away"]
+        assert [sum(away[cause]["counts"]) for cause in ("move", "failure", "node")] == [1, 2, 0]
+        with contextlib.closing(Client(c, "n1")) as client:
+            told = [e["away_ms"] for story in client.ask("stories.list") for e in story["effects"]]
+        assert sum(h["sum"] for h in away.values()) == 1000 * sum(ms or 0 for ms in told)
+
         c.wait_daemon("n2", c.kill_daemon("n2"))
         anew = wait_for(lambda: (m := metrics(c, "n2"))["current"] and m)
         assert anew["restarts"] == {} and not any(anew["lapses"].values())
+        assert not any(anew["away"]["move"]["counts"])
         assert [(g["moves"], g["failovers"]) for g in anew["groups"]] == [({}, 0)]
         move(other)
         wait_for(lambda: group(c, "n2", "web").get("moves") == {"requested-move": 1})
