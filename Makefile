@@ -343,6 +343,7 @@ UNITDIR    = $(PREFIX)/lib/systemd/system
 MANDIR     = $(PREFIX)/share/man
 COMPLETION = $(PREFIX)/share/bash-completion/completions
 SAMPLE     = $(PREFIX)/share/holdfast/holdfast.conf
+MONITORING = $(notdir $(wildcard monitoring/*))
 # Debian's Python looks in python3 below /usr, and in python3.N below /usr/local.
 PYTHON_NAME = $(if $(filter /usr,$(PREFIX)),python3,$(notdir $(realpath /usr/bin/python3)))
 PYTHONDIR  = $(PREFIX)/lib/$(PYTHON_NAME)/dist-packages
@@ -354,6 +355,7 @@ INSTALLED  = $(PREFIX)/sbin/holdfastd $(PREFIX)/sbin/holdfast-monitor $(PREFIX)/
     $(MANDIR)/man8/holdfast-monitor.8 $(COMPLETION)/holdfast $(UNITDIR)/holdfastd.service $(SAMPLE) \
     $(PREFIX)/bin/holdfast-faults $(MANDIR)/man1/holdfast-faults.1 $(COMPLETION)/holdfast-faults \
     $(addprefix $(PREFIX)/lib/holdfast/drivers/,$(DRIVER_NAMES)) $(dir $(SAMPLE))replicated-postgresql \
+    $(addprefix $(dir $(SAMPLE)),$(MONITORING)) \
     $(addprefix $(FAULTS)/,$(FAULTS_PARTS) faults-shim.so cluster docker-compose.yml) \
     $(addprefix $(PYTHONDIR)/,$(PYTHON_PARTS))
 INSTALLED += $(PREFIX)/sbin/holdfast-web $(MANDIR)/man8/holdfast-web.8 $(UNITDIR)/holdfast-web.service \
@@ -420,6 +422,7 @@ install-files: install-programs install-faults install-python manuals
 	$(call to,644,$(BUILD)/manuals/holdfast-monitor.8,$(MANDIR)/man8/holdfast-monitor.8)
 	$(call to,644,$(BUILD)/manuals/holdfast.conf,$(SAMPLE))
 	$(call to,755,scripts/replicated-postgresql,$(dir $(SAMPLE))replicated-postgresql)
+	$(foreach name,$(MONITORING),$(call to,644,monitoring/$(name),$(dir $(SAMPLE))$(name)) &&) true
 
 # What `make install` put there. The configuration and the data stay.
 uninstall:

@@ -57,6 +57,14 @@ static const char *set_role(const char *value, void *field)
     return role_parse(value, field) ? NULL : "none, read, operate or full";
 }
 
+static const char *set_open(const char *value, void *field)
+{
+    bool *open = field;
+
+    *open = strcmp(value, "open") == 0;
+    return *open || strcmp(value, "login") == 0 ? NULL : "login or open";
+}
+
 static const char *set_log_format(const char *value, void *field)
 {
     return log_format_parse(value, field) ? NULL : LOG_FORMAT_NAMES;
@@ -108,6 +116,7 @@ static const struct key {
     {"tls", "authority", set_path, FIELD(authority), NULL},
     {"web", "login_socket", set_path, FIELD(login_socket), "/run/holdfast-web-login.sock"},
     {"web", "recheck_s", set_recheck, FIELD(recheck_s), "30"},
+    {"web", "metrics", set_open, FIELD(metrics_open), "login"},
     {"web", "anonymous", set_role, FIELD(anonymous), "none"},
     {"web", "alert_folder", set_path, FIELD(alert_folder), "/etc/holdfast/alert.d"},
     {"web", "alert_severity", set_severity, FIELD(alert_severity), "warning"},

@@ -26,6 +26,7 @@ struct web_config {
     char *authority;          /* [tls] authority, which vouches for such certificates; or NULL. */
     char *login_socket;       /* Where a holdfast-web that is not root finds its helper. */
     unsigned recheck_s;       /* The account of a session is checked again after this time. */
+    bool metrics_open;        /* /metrics needs no login. */
     enum role anonymous;      /* The role of a visitor who is not logged in. */
     char *alert_folder;
     char *alert_severity; /* The least that is told: critical, warning or notice. */

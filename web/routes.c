@@ -4,11 +4,13 @@
 #include "web/assets.h"
 #include "web/changes.h"
 #include "web/guard.h"
+#include "web/metrics/metrics.h"
 #include "web/rest/rest.h"
 
 /* The first route that fits counts. */
 static const struct route routes[] = {
     {"/health", ROLE_NONE, changes_handle_health},
+    {"/metrics", ROLE_NONE, metrics_handle},
     {"/ready", ROLE_NONE, changes_handle_ready},
     {"/api/v1/session", ROLE_NONE, login_handle_session},
     {"/api/v1/changes", ROLE_READ, changes_handle_stream},

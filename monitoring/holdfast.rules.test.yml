@@ -1,0 +1,121 @@
+# When each alert fires, and when it must not: `promtool test rules holdfast.rules.test.yml`.
+rule_files: [holdfast.rules.yml]
+evaluation_interval: 15s
+tests:
+  - name: a failed group raises one alert after a minute, which outlasts the loss of a node
+    interval: 15s
+    input_series:
+      - {series: 'holdfast_group_as_wanted{job="holdfast",instance="a",group="db"}', values: 1 0x6 stale}
+      - {series: 'holdfast_group_as_wanted{job="holdfast",instance="b",group="db"}', values: 1 0x20}
+      - {series: 'holdfast_group_as_wanted{job="holdfast",instance="b",group="web"}', values: 1 0 0 1x20}
+    alert_rule_test:
+      - {eval_time: 1m, alertname: HoldfastGroupNotAsWanted}
+      - eval_time: 2m15s
+        alertname: HoldfastGroupNotAsWanted
+        exp_alerts:
+          - exp_labels: {job: holdfast, group: db, severity: critical}
+            exp_annotations: {summary: Group db does not run as it should, action: holdfast why db}
+
+  - name: a node that is cut off is no lost majority, and clusters are told apart
+    interval: 15s
+    input_series:
+      - {series: 'holdfast_quorum{job="holdfast",instance="a"}', values: '0+0x20'}
+      - {series: 'holdfast_quorum{job="holdfast",instance="b"}', values: 1x7 0x12}
+      - {series: 'holdfast_quorum{job="holdfast-east",instance="c"}', values: 1x20}
+    promql_expr_test:
+      - {eval_time: 2m, expr: &firing 'sum without (alertstate) (ALERTS{alertstate="firing"})'}
+      - eval_time: 2m15s
+        expr: *firing
+        exp_samples:
+          - {value: 1, labels: '{alertname="HoldfastNoQuorum",job="holdfast",severity="critical"}'}
+
+  - name: a cluster is unreachable when all of its nodes are
+    interval: 15s
+    input_series:
+      - {series: 'up{job="holdfast-east",instance="a"}', values: '0+0x20'}
+      - {series: 'up{job="holdfast-east",instance="b"}', values: 1x7 0x12}
+      - {series: 'up{job="mail",instance="c"}', values: '0+0x20'}
+    promql_expr_test:
+      - {eval_time: 2m15s, expr: *firing}
+      - eval_time: 2m30s
+        expr: *firing
+        exp_samples:
+          - {value: 1, labels: '{alertname="HoldfastUnreachable",job="holdfast-east",severity="critical"}'}
+
+  - name: a reboot raises nothing; a node that stays away does, and later the missing reserve
+    interval: 1m
+    input_series:
+      - {series: 'holdfast_node_up{job="holdfast",instance="a",node="n2"}', values: 1 0 0 1 0x20}
+      - {series: 'holdfast_node_tolerable_failures{job="holdfast",instance="a"}', values: 1 0 0 1 0x20}
+      - {series: 'holdfast_node_tolerable_failures{job="holdfast-pair",instance="c"}', values: -1x24}
+    promql_expr_test:
+      - {eval_time: 2m45s, expr: *firing}
+      - eval_time: 13m
+        expr: *firing
+        exp_samples:
+          - &down {value: 1, labels: '{alertname="HoldfastNodeDown",job="holdfast",node="n2",severity="warning"}'}
+      - eval_time: 14m
+        expr: *firing
+        exp_samples:
+          - *down
+          - {value: 1, labels: '{alertname="HoldfastNoReserve",job="holdfast",severity="warning"}'}
+
+  - name: the third failover within an hour is flapping, and a restart of a daemon is none
+    interval: 1m
+    input_series:
+      - {series: 'holdfast_group_failovers_total{job="holdfast",instance="a",group="db"}', values: 0x59 1x9 2x9 3x70}
+      - {series: 'holdfast_group_failovers_total{job="holdfast",instance="b",group="db"}', values: 7x59 8x4 0x4 1x80}
+    promql_expr_test:
+      - {eval_time: 79m, expr: *firing}
+      - eval_time: 80m
+        expr: *firing
+        exp_samples:
+          - {value: 1, labels: '{alertname="HoldfastGroupFlapping",job="holdfast",group="db",severity="warning"}'}
+      - {eval_time: 125m, expr: *firing}
+
+  - name: one close renewal may be an election; three are a warning
+    interval: 1m
+    input_series:
+      - {series: 'holdfast_lease_margin_ratio_bucket{job="holdfast",instance="a",le="0.25"}', values: 0x30 1x4 2x4 3x4}
+      - {series: 'holdfast_lease_margin_ratio_bucket{job="holdfast",instance="b",le="0.25"}', values: 0x30 1x14}
+      - {series: 'holdfast_lease_margin_ratio_bucket{job="holdfast",instance="b",le="0.9"}', values: 0+240x45}
+    promql_expr_test:
+      - {eval_time: 40m, expr: *firing}
+      - eval_time: 42m
+        expr: *firing
+        exp_samples:
+          - {value: 1, labels: '{alertname="HoldfastLeaseTight",job="holdfast",instance="a",severity="warning"}'}
+
+  - name: items that need care keep their severity; notices and those with own rules raise nothing
+    interval: 1m
+    input_series:
+      - {series: 'holdfast_attention_items{job="holdfast",instance="a",kind="fencing-blocks",severity="critical"}', values: 1x9}
+      - {series: 'holdfast_attention_items{job="holdfast",instance="a",kind="node-aio",severity="warning"}', values: '0+0x9'}
+      - {series: 'holdfast_attention_items{job="holdfast",instance="b",kind="node-aio",severity="warning"}', values: 1x9}
+      - {series: 'holdfast_attention_items{job="holdfast",instance="a",kind="node-paused",severity="notice"}', values: 1x9}
+      - {series: 'holdfast_attention_items{job="holdfast",instance="a",kind="node-down",severity="warning"}', values: 1x9}
+    promql_expr_test:
+      - {eval_time: 4m, expr: *firing}
+      - eval_time: 5m
+        expr: *firing
+        exp_samples:
+          - {value: 1, labels: '{alertname="HoldfastNeedsCare",job="holdfast",kind="fencing-blocks",severity="critical"}'}
+          - {value: 1, labels: '{alertname="HoldfastNeedsCare",job="holdfast",kind="node-aio",severity="warning"}'}
+
+  - name: full disks, a dead daemon and an endless operation
+    interval: 1m
+    input_series:
+      - {series: 'holdfast_read_only{job="holdfast",instance="a"}', values: 0x9 1x9}
+      - {series: 'holdfast_daemon_up{job="holdfast",instance="b"}', values: 1x9 0x9}
+      - {series: 'holdfast_operation_oldest_seconds{job="holdfast",instance="a"}', values: 1200+60x19}
+      - {series: 'holdfast_data_free_bytes{job="holdfast",instance="a"}', values: 100000000x19}
+      - {series: 'holdfast_snapshot_bytes{job="holdfast",instance="a"}', values: 1000x9 50000000x9}
+    promql_expr_test:
+      - {eval_time: 10m, expr: *firing}
+      - eval_time: 15m
+        expr: *firing
+        exp_samples:
+          - {value: 1, labels: '{alertname="HoldfastReadOnly",job="holdfast",severity="critical"}'}
+          - {value: 1, labels: '{alertname="HoldfastDaemonDown",job="holdfast",instance="b",severity="warning"}'}
+          - {value: 1, labels: '{alertname="HoldfastOperationStuck",job="holdfast",severity="warning"}'}
+          - {value: 1, labels: '{alertname="HoldfastDiskLow",job="holdfast",instance="a",severity="warning"}'}
