@@ -53,7 +53,9 @@ function buttons(item) {
 
 /** @type {(item: Item) => View} */
 function itemView(item) {
-    const { title, text, does, advice } = item;
+    const { title, text, does } = item;
+    // A bare command says no more than the buttons beside it.
+    const advice = !(item.actions?.length && /^`[^`]*`$/.test(item.advice ?? '')) && item.advice;
 
     return h('li.card.item', { 'key': item.key, 'data-mark': markOf(item) }, mark(markOf(item)),
         h('div.words', {}, h('h3', {}, title ?? text, h('span.quiet', {}, lasting(item.since_ms))),

@@ -13,6 +13,9 @@ const ROWS_UP_TO_GROUPS = 60;
 const ROWS_UP_TO_NODES = 6;
 const SMALL_TILES_FROM_GROUPS = 1000;
 
+/** n2 comes before n10. */
+const byName = new Intl.Collator('en', { numeric: true });
+
 /** @type {(node: NodeBrief) => boolean} */
 const isAway = node => node.mark === 'critical' || node.mark === 'unknown';
 
@@ -68,8 +71,9 @@ export function placesView({ nodes, unplaced }) {
         unplaced?.length ?? 0);
     const asTiles = count > ROWS_UP_TO_GROUPS || (nodes?.length ?? 0) > ROWS_UP_TO_NODES;
     const size = count >= SMALL_TILES_FROM_GROUPS ? 'huge' : asTiles ? 'large' : 'small';
+    const ordered = [...nodes ?? []].sort((a, b) => byName.compare(a.name, b.name));
 
-    return h('ul.nodes', { 'data-size': size }, nodes?.map(node => nodeCard(node, asTiles)),
+    return h('ul.nodes', { 'data-size': size }, ordered.map(node => nodeCard(node, asTiles)),
         unplaced?.length && unplacedCard(unplaced, asTiles));
 }
 
