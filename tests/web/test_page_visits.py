@@ -1,5 +1,7 @@
 """The page in Chromium: logins and roles, many tabs, many groups, and answers that lack fields."""
 
+import os
+
 import pytest
 from selenium.webdriver.common.keys import Keys
 
@@ -126,6 +128,7 @@ def test_no_missing_field_blanks_the_page(cluster, page):
     assert page.errors() == []
 
 
+@pytest.mark.skipif(not os.environ.get("HOLDFAST_TEST_LONG"), reason="long: make test-web")
 def test_more_tabs_than_a_browser_has_connections(cluster, page):
     first = page.driver.current_window_handle
     for _ in range(7):

@@ -1,0 +1,273 @@
+"""A tour of the page in Chromium, against a live cluster that loses node after node meanwhile:
+every answer is read, and every button is pressed and its preview confirmed."""
+
+import os
+import re
+
+import pytest
+from selenium.webdriver.common.keys import Keys
+from selenium.webdriver.support.select import Select
+
+from browser import DESK, DESK_DARK, DIALOG, PHONE, PHONE_DARK, Browser
+from console import WebCluster
+from harness import TOP
+from shop import furnish
+
+long = pytest.mark.skipif(not os.environ.get("HOLDFAST_TEST_LONG"), reason="long: make test-web")
+
+HTML = '<img src=x onerror="alert(1)">/?#&\''
+
+
+def card(node):
+    return f"[data-node={node}]"
+
+
+class Tour:
+    def __init__(self, cluster, page):
+        self.cluster, self.page = cluster, page
+        self.client = furnish(cluster)
+        page.open(cluster.web("n2"))
+
+    def close_dialogs(self):
+        self.page.check()
+        while count := self.page.count("dialog"):
+            self.page.keys(Keys.ESCAPE)
+            self.page.wait_count("dialog", count - 1)
+
+    def confirm(self, order, *shown, outcome="Done"):
+        """Reads the preview that is open, presses its button, and waits for the outcome."""
+        self.page.wait_text(f"{order}?", *shown, within=DIALOG)
+        self.page.check()
+        self.page.press(order)
+        self.page.wait_text(order, outcome, within="#outcomes")
+        self.page.press("Dismiss", within="#outcomes")
+
+    def see(self, group, node, mark="ok"):
+        self.page.wait_count(f"{card(node)} [data-focus={group}][data-mark={mark}]", 1)
+
+    def open_resource(self, group, resource):
+        self.page.press(group, within="#places")
+        self.page.press(resource)
+        self.page.wait_text(f"in group {group}", within=DIALOG)
+
+    # ------------------------------------------------------------ the steps
+
+    def reads_the_answers(self):
+        page = self.page
+        page.wait_text("All is well", "6 of 6 groups as wanted", "3 of 3 nodes up", "as n2 sees it",
+                       "Any one node may fail", within="header")
+        assert page.driver.title == "✓ All is well · local · Holdfast"
+        page.wait_text("postgres", "pg-server", "If it fails now", "web → n2", within=card("n1"))
+        page.check()
+        page.press("If it fails now", within=card("n1"))
+        page.wait_text("postgres Online on n1 Online on n3", "holdfast what-if node-down n1",
+                       within=DIALOG)
+        self.close_dialogs()
+
+    def moves_a_group_by_keyboard(self):
+        page = self.page
+        page.keys("/", "mai")
+        page.wait_text("1 group found: ✓mail on n2", within="#found")
+        assert page.count(".group:not([data-dimmed])") == 1
+        page.keys(Keys.BACKSPACE * 3)
+        self.tab_to("files")
+        page.keys(Keys.ENTER)
+        page.wait_text("Online on n3", within=DIALOG)
+        self.tab_to("Move…")
+        page.keys(Keys.ENTER)
+        page.wait_text("Move files?", "files Online on n3 Online on", within=DIALOG)
+        assert page.focused() == "Leave it as it is"
+        page.keys(Keys.ENTER)
+        page.wait_count("dialog", 1)
+        assert self.client.group("files")["owner"] == "n3"
+        self.tab_to("Move…")
+        page.keys(Keys.ENTER)
+        self.tab_to("Move files")
+        page.keys(Keys.ENTER)
+        page.wait_text("Done: files is Online on", within="#outcomes")
+        self.see("files", self.client.group("files")["owner"])
+        assert page.focused() == "files"  # The focus has gone along to the other card.
+
+    def tab_to(self, name):
+        def reached():
+            return self.page.focused() == name or self.page.keys(Keys.TAB)
+        self.page.wait(reached, f"the focus on {name}")
+
+    def moves_it_back_knowing_how_long_that_takes(self):
+        page = self.page
+        page.press("files", within="#places")
+        page.press("Move…")
+        page.element(f"{DIALOG} [type=checkbox]").click()
+        page.wait_text("holdfast group move files --return-on-error", within=DIALOG)
+        page.press("Leave it as it is")
+        page.press("Move…")
+        Select(page.element(f"{DIALOG} select")).select_by_value("n3")
+        page.wait_text("yes, for about", within=DIALOG)
+        assert page.text(f"{DIALOG} .command code") == "holdfast group move files --to n3"
+        self.confirm("Move files to n3", outcome="Done: files is Online on n3")
+
+    def mends_a_group_that_has_failed(self):
+        page = self.page
+        page.press("reports", within="#places")
+        page.press("Start…")
+        self.confirm("Start reports", "holdfast group online reports", outcome="It has failed")
+        page.wait_text("1 group has failed", within="#verdict")
+        page.press("Its log", within="#care")
+        page.wait_text("no template /srv/monthly.tex", within=".log")
+        self.close_dialogs()
+        page.press("Why?", within="#care")
+        page.wait_text("report-job has failed", "What was done about it", within=DIALOG)
+        self.close_dialogs()
+        (self.cluster.dir / "mended").touch()
+        page.press("Start it again…", within="#care")
+        self.confirm("Start reports", "The last start failed")
+        page.press("reports", within="#places")
+        page.press("Stop…")
+        self.confirm("Stop reports", "yes, it stays away", outcome="Done: reports is Offline")
+
+    def works_on_resources(self):
+        page = self.page
+        for label, order, command in [
+                ("Restart…", "Restart nginx", "resource restart nginx"),
+                ("Stop…", "Stop nginx", "resource offline nginx"),
+                ("Start…", "Start nginx", "resource online nginx"),
+                ("Maintenance…", "Put nginx into maintenance", "resource maintenance nginx on"),
+                ("End maintenance…", "End the maintenance of nginx", "maintenance nginx off")]:
+            self.open_resource("web", "nginx")
+            page.press(label)
+            self.confirm(order, command)
+        page.press("postgres", within="#places")
+        page.press("Its log")
+        lines = page.wait_text("ready to accept connections", within=".log").count("checkpoint")
+        page.wait_text(f"checkpoint {lines + 1} complete", within=".log")
+        assert page.text(".log").count("ready to accept connections") == 1
+        self.close_dialogs()
+
+    def shows_html_as_text_and_cancels(self):
+        page = self.page
+        self.client.change("group.create", name=HTML, preferred=["n2"])
+        self.client.change("resource.create", name="<b>slow</b>", group=HTML, type="dummy",
+                           properties={"HangOnline": 1})
+        self.client.change("group.online", name=HTML)
+        page.press(HTML, within="#places")
+        page.wait_text(HTML, "<b>slow</b>", "is under way", within=DIALOG)
+        assert page.count("img, b") == 0
+        page.press("Cancel its operation…")
+        self.confirm(f"Cancel the operation of {HTML}", "holdfast group cancel '<img src=x")
+        self.client.change("group.offline", name=HTML)
+
+    def drains_and_resumes_a_node(self):
+        page = self.page
+        page.press("Drain…", within=card("n3"))
+        self.confirm("Drain n3 for maintenance", "files Online on n3 Online on",
+                     "holdfast node pause n3 --drain", outcome="n3 is drained")
+        page.wait_text("Paused", "It takes no groups", within=card("n3"))
+        page.press("mail", within="#places")
+        page.press("Move…")
+        Select(page.element(f"{DIALOG} select")).select_by_value("n3")
+        page.wait_text("The cluster would refuse", "paused", within=DIALOG)
+        assert page.text(f"{DIALOG} button:disabled") == "Move mail to n3"
+        self.close_dialogs()
+        page.press("n3", within="#places")
+        page.press("Resume…")
+        page.element(f"{DIALOG} [type=checkbox]").click()
+        self.confirm("Resume n3", "holdfast node resume n3 --failback now")
+        self.see("files", "n3")
+
+    def watches_the_owner_die(self):
+        page = self.page
+        page.press("postgres", within="#places")
+        page.wait_text("Online on n1", within=DIALOG)
+        self.cluster.script("kill", "n1")
+        page.wait_text("Online on n3", "It is on n3 because", "n1 is down", "n3 was chosen",
+                       within=DIALOG)
+        assert page.focused() == "Close"
+        self.close_dialogs()
+        page.wait_text("2 of 3 nodes up", "everything stops", within="header")
+        page.wait_text("n1 is down", within="#care")
+        page.wait_text("n1 was lost", "postgres n1 → n3, away for", within="#stories")
+        page.check()
+
+    def reads_the_story_and_the_past(self):
+        page = self.page
+        page.press("n1 was lost", within="#stories")
+        page.wait_text("The nodes that were considered", "was chosen", within=DIALOG)
+        page.element(".events summary").click()
+        page.wait_text("Up → Down", within=".events")
+        page.check()
+        page.press("The page just before")
+        page.wait_text("As it was at", within="#past")
+        self.see("postgres", "n1")
+        assert page.count("#main button") == 0
+        page.check()
+        page.press("Back to now", within="#past")
+        self.see("postgres", "n3")
+        page.press("As it was…", within="header")
+        page.keys(Keys.HOME)  # The slider has the focus.
+        self.see("postgres", "n1")
+        page.driver.back()
+        self.see("postgres", "n3")
+        page.press("Earlier…", within="#stories")
+        page.wait(lambda: page.count(".story") > 10, "more stories")
+
+    def fences_the_node(self):
+        page, outlets = self.page, self.cluster.dir / "outlets"
+        outlets.mkdir()
+        agent = {"agent": str(TOP / "tests/resources/fake_agent"), "dir": str(outlets)}
+        assert self.client.change("fence.create", name="pdu", properties=agent) == 0
+        assert self.client.change("fence.level", name="n1", level=1, devices=["pdu:n1"]) == 0
+        page.press("n1", within="#places")
+        page.press("Fence…")
+        self.confirm("Fence n1", "holdfast fence node n1", outcome="Done: n1 was fenced")
+
+    def loses_the_majority_the_daemon_and_the_server(self):
+        page = self.page
+        self.cluster.script("kill", "n3")
+        self.assert_nothing_runs("There is no majority")
+        page.press("mail", within="#places")
+        page.wait_text("was Online on n2", within=DIALOG)
+        assert "Move…" not in page.text(DIALOG)
+        self.close_dialogs()
+        self.cluster.script("kill", "n2")
+        self.assert_nothing_runs("The daemon of n2 does not answer")
+        page.check()
+        self.cluster.web("n2").stop()
+        self.assert_nothing_runs("This page has lost its connection to n2")
+        self.cluster.web("n2").start()
+        page.wait_text("The daemon of n2 does not answer", within="#verdict")
+
+    def sees_two_come_back_and_evicts_the_third(self):
+        self.cluster.script("start", "--no-wait", "n3")
+        self.cluster.script("start", "n2")
+        self.page.wait_text("✓live", "2 of 3 nodes up", within="header")
+        self.page.press("Gone for good…", within="#care")
+        # The browser has logged each connection that failed while holdfast-web was gone.
+        assert all("net::ERR_" in error for error in self.page.errors())
+        self.confirm("Evict n1", "holdfast node evict n1")
+        self.page.wait_text("2 of 2 nodes up", within="header")
+
+    def assert_nothing_runs(self, verdict):
+        self.page.wait_text(verdict, "not live", within="header")
+        assert verdict in self.page.driver.title
+        assert self.page.count("#places [data-mark=ok]") == 0
+        assert not re.search(r"(?<!was )Online", self.page.text("#places"))
+
+
+@pytest.mark.parametrize("look", [DESK, *(pytest.param(look, marks=long)
+                                          for look in (DESK_DARK, PHONE, PHONE_DARK))], ids=str)
+def test_an_operator_finds_every_answer_and_every_button(look):
+    with WebCluster() as cluster, Browser(look) as page:
+        tour = Tour(cluster, page)
+        tour.reads_the_answers()
+        tour.moves_a_group_by_keyboard()
+        tour.moves_it_back_knowing_how_long_that_takes()
+        tour.mends_a_group_that_has_failed()
+        tour.works_on_resources()
+        tour.shows_html_as_text_and_cancels()
+        tour.drains_and_resumes_a_node()
+        tour.watches_the_owner_die()
+        tour.reads_the_story_and_the_past()
+        tour.fences_the_node()
+        tour.loses_the_majority_the_daemon_and_the_server()
+        tour.sees_two_come_back_and_evicts_the_third()
+        tour.client.close()
