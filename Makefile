@@ -295,6 +295,13 @@ test-web:
 	@HOLDFAST_TEST_LONG=1 HOLDFAST_TEST_MODE=release /usr/bin/python3 -m pytest -q -rfEs \
 	    -p no:cacheprovider tests/web tests/cluster/test_risk.py
 
+# `make pictures`: those of docs/console.md, from live clusters.
+.PHONY: pictures
+pictures:
+	@scripts/deps --tests
+	@$(MAKE) --no-print-directory -j$$(nproc) MODE=release build
+	@HOLDFAST_TEST_MODE=release /usr/bin/python3 -B tests/web/pictures.py docs/pictures
+
 # `make lint`: the linters, on what has changed (docs/internals/testing.md).
 .PHONY: lint
 lint:
@@ -446,6 +453,7 @@ help:
 	@echo "make test-security  identities, rights and limits, with the tests that take long"
 	@echo "make test-web   the console, REST and metrics, with the tests that take long"
 	@echo "make test-kernel  out-of-memory killer, watchdogs, frozen disks, on Debian's kernel, emulated"
+	@echo "make pictures   take the pictures of docs/console.md anew"
 	@echo "make lint       the linters, on what has changed; a part of make test"
 	@echo "make unit-PART  one part's unit tests: $(PARTS) cli clusapi web"
 	@echo "make sim        SEEDS=200 histories of simulated clusters, FROM=1"
