@@ -501,9 +501,9 @@ $(BUILD)/tests/bench/libraft: $(call bench_objects,libraft.c histogram.c) $(BASE
 	$(Q)$(CC) $(LDFLAGS) -o $@ $^ -lraft -luv $(LIBS_BASE)
 
 $(BUILD)/tests/bench/groupmgr: $(call bench_objects,groupmgr.c) $(GROUPMGR) \
-                               $(call objects,net/msgpack.c net/msgpack_scan.c node/api/forecast.c) $(BASE)
+                               $(NODE) $(CONSENSUS) $(RESOURCES) $(NET) $(BASE)
 	@$(if $(V),,echo "  LINK  $@")
-	$(Q)$(CC) $(LDFLAGS) -o $@ $^ -lmsgpackc $(LIBS_BASE)
+	$(Q)$(CC) $(LDFLAGS) -o $@ $^ $(LIBS_NODE) $(LIBS_NET) $(LIBS_TLS) $(LIBS_BASE)
 
 $(BUILD)/tests/bench/ending: $(call bench_objects,ending.c) $(RESOURCES) $(PLAINNET) $(BASE)
 	@$(if $(V),,echo "  LINK  $@")

@@ -15,12 +15,16 @@
 #include "groupmgr/groupmgr.h"
 #include "net/msgpack.h"
 #include "node/api/forecast.h"
+#include "node/api/views.h"
+#include "node/stories/chronicle.h"
 
 enum { NODES = 64, GROUPS = 8000, RESOURCES = 5, SAMPLES = 2000, STEP_MS = 1 };
 
 struct bench {
     struct cluster *cluster;
     uint64_t now_ms;
+    struct chronicle *chronicle; /* Is fed with each command; NULL: none. */
+    double folding_s;            /* The time that this has taken. */
     bool check;
     bool failed;
 };
@@ -60,6 +64,12 @@ static void apply(struct bench *b, const struct command *cmd, uint32_t expected)
 
     b->now_ms += STEP_MS;
     cluster_apply(b->cluster, b->now_ms, cmd, &reply);
+    if (b->chronicle != NULL) {
+        double start = seconds();
+
+        chronicle_on_command(b->chronicle, b->cluster, cmd);
+        b->folding_s += seconds() - start;
+    }
     if (reply.code == expected)
         return;
     fprintf(stderr, "%s %s: %u %s\n", command_kind_name(cmd->kind),
@@ -419,6 +429,43 @@ static void measure_forecast(struct bench *b)
     bytes_release(&image);
 }
 
+/* The best of a few: consoles ask again and again. */
+static void tell_overview(struct bench *b, const char *what)
+{
+    const struct view v = {.cluster = b->cluster, .chronicle = b->chronicle};
+    double best = 1e9;
+
+    for (unsigned i = 0; i < 10; i++) {
+        struct bytes answer = BYTES_INIT;
+        struct msgpack_sink sink;
+        double start = seconds();
+
+        msgpack_sink_init(&sink, &answer);
+        view_overview(&v, b->now_ms, &sink.sink);
+        double took = seconds() - start;
+        best = took < best ? took : best;
+        bytes_release(&answer);
+    }
+    tell(b, what, best * 1e3, "ms", 0);
+}
+
+static void measure_overview(struct bench *b)
+{
+    double took = 0;
+
+    b->chronicle = chronicle_new();
+    chronicle_on_snapshot(b->chronicle, b->cluster);
+    tell_overview(b, "overview");
+    for (uint32_t id = NODES / 3 + 1; id <= NODES / 2; id++)
+        took += lose_node(b, id);
+    tell(b, "loss of a sixth more, with stories", took * 1e3, "ms", 0);
+    tell(b, "  of that for stories and the archive", b->folding_s * 1e3, "ms", 0);
+    tell_overview(b, "overview during that failover");
+    settle_all(b);
+    chronicle_free(b->chronicle);
+    b->chronicle = NULL;
+}
+
 static void measure_snapshot(struct bench *b)
 {
     struct bytes image = BYTES_INIT;
@@ -458,6 +505,7 @@ int main(int argc, char **argv)
     measure_calls(&b);
     measure_forecast(&b);
     measure_losses(&b);
+    measure_overview(&b);
     measure_loss_of_all(&b);
     measure_drains(&b);
     measure_snapshot(&b);

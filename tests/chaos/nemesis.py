@@ -66,6 +66,7 @@ class Nemesis:
         """Names for names and roles; the first node where nobody has the role."""
         names = self.cluster.names
         status = self.ask("cluster.status") or {}
+        self.ask("cluster.overview")  # As a console would: no state may make a daemon end.
         leader = status.get("leader")
         owners = [g["owner"] for g in status.get("groups", ()) if g["state"] == "Online"]
         owner = next((g["owner"] for g in status.get("groups", ()) if g["name"] == self.watched),
