@@ -35,6 +35,13 @@ struct logged_refusal {
 
 enum { OTHER_CLUSTER_BYTES = 2 * NAME_BYTES_MAX + 200 };
 
+/* The last answer to cluster.overview: query.c. */
+struct last_overview {
+    struct bytes answer; /* Owned; empty: none. */
+    uint64_t index, at_ms;
+    uint32_t leader;
+};
+
 struct api {
     struct api_config config;
     struct consensus *consensus; /* NULL until api_start(). */
@@ -46,6 +53,7 @@ struct api {
     struct lent_client to_lend[LENT_CLIENTS_MAX]; /* Not lent at the moment. */
     unsigned to_lend_count;
     struct lists lists;
+    struct last_overview overview;
     struct rpc_gate *gate;
     struct work_queue histories, outputs; /* Calls of past.c and of resource_logs.c. */
     struct canvass *canvasses;            /* Under way, or waiting for one that is (canvass.c). */

@@ -266,6 +266,27 @@ static bool is_not_read_yet(const struct api *a, uint32_t code)
            a->consensus != NULL && consensus_arrived_ms(a->consensus) == 0;
 }
 
+/* All consoles ask at once after a change, and with thousands of groups an overview takes
+ * milliseconds. So callers share one that is of the same state, and too young for the times and the
+ * local facts in it to differ much. */
+static void reply_overview(const struct query *q, const struct view *v)
+{
+    enum { SHARED_MS = 100 };
+    struct last_overview *last = &q->api->overview;
+    uint64_t now_ms = clock_boot_ms(), index = cluster_index(v->cluster);
+    uint32_t leader = consensus_leader(v->consensus);
+    struct msgpack_sink m;
+
+    if (last->answer.len == 0 || last->index != index || last->leader != leader ||
+        now_ms - last->at_ms >= SHARED_MS) {
+        *last = (struct last_overview){last->answer, index, now_ms, leader};
+        bytes_clear(&last->answer);
+        msgpack_sink_init(&m, &last->answer);
+        answer_overview(q, v, &m.sink);
+    }
+    rpc_reply(q->request, &last->answer);
+}
+
 static void query_finish(uint32_t code, void *data)
 {
     struct query *q = data;
@@ -282,6 +303,11 @@ static void query_finish(uint32_t code, void *data)
             free(q);
             return;
         }
+    }
+    if (code == 0 && q->method->answer == answer_overview) {
+        reply_overview(q, &v);
+        free(q);
+        return;
     }
     msgpack_sink_init(&m, &result);
     if (code == 0)

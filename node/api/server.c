@@ -234,5 +234,6 @@ void api_free(struct api *a)
     seen_release(&a->seen);
     journal_free(a->journal);
     risk_free(a->risk);
+    bytes_release(&a->overview.answer);
     free(a);
 }
