@@ -102,7 +102,7 @@ static const char *why_down(const struct finder *f, const struct member_facts *m
     else if (n->fencing.state == FENCING_CONFIRMED)
         how = "It is known to be off";
     else if (n->lapse.unheard_ms != 0)
-        how = arena_printf(f->a, "It was not heard of for %s",
+        how = arena_printf(f->a, "It was declared down after %s of silence",
                            text_duration(f->a, n->lapse.unheard_ms));
     return m->trouble != NULL ? arena_printf(f->a, "%s: %s", how, m->trouble) : how;
 }
@@ -170,7 +170,9 @@ static void find_pause(const struct finder *f, const struct member_facts *m, con
             item->advice = arena_printf(f->a, "`holdfast node resume %s` ends that", n->name);
     } else if (n->state == NODE_PAUSED) {
         item = add(f, ATTENTION_NODE_PAUSED, m, " is paused, and takes no groups");
-        item->detail = "It keeps what it runs, and is given no groups";
+        item->detail = n->drain == DRAIN_COMPLETED
+                           ? "It was drained: its groups have moved away, and it is given none"
+                           : "It keeps what it runs, and is given no groups";
         item->since_ms = n->since_ms;
         item->advice = arena_printf(f->a, "`holdfast node resume %s`", n->name);
     }

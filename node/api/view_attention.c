@@ -131,7 +131,7 @@ void view_attention_item(const struct attention_item *item, struct sink *s)
     unsigned count = item->names.count;
     unsigned named = count < ATTENTION_NAMES_MAX ? count : ATTENTION_NAMES_MAX;
 
-    sink_map(s, 13);
+    sink_map(s, 14);
     sink_kv_str(s, "key", item->key);
     sink_kv_str(s, "kind", kind->name);
     sink_kv_str(s, "severity", severity_name(item->severity));
@@ -144,6 +144,7 @@ void view_attention_item(const struct attention_item *item, struct sink *s)
     sink_kv_uint(s, "until_ms", item->until_ms);
     sink_kv_str(s, "title", item->title);
     sink_kv_str(s, "text", item->text);
+    sink_kv_str(s, "detail", item->detail);
     sink_kv_str(s, "does", item->does);
     sink_kv_str(s, "advice", item->advice);
     sink_kv_array(s, "actions", item->action_count);

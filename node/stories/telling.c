@@ -46,7 +46,7 @@ static const char *failure_in_words(const struct event *failure, struct arena *a
 {
     bool has_words = failure->text != NULL && failure->text[0] != '\0';
 
-    return arena_printf(a, "%s (%u)", has_words ? failure->text : error_text(failure->code),
+    return arena_printf(a, "%s (error %u)", has_words ? failure->text : error_text(failure->code),
                         failure->code);
 }
 
@@ -55,7 +55,7 @@ static void add_verdict(struct telling *t, const struct effect *effect, struct a
     struct phrase phrase;
 
     if (effect->failures > 1)
-        telling_add(t, a, arena_printf(a, "There were %u failures", effect->failures));
+        telling_add(t, a, arena_printf(a, "It failed %u times in all", effect->failures));
     if (effect->verdict == CAUSE_RESTART)
         telling_add(t, a,
                     effect->from == effect->to ? "It was restarted in place"
@@ -65,7 +65,7 @@ static void add_verdict(struct telling *t, const struct effect *effect, struct a
     else if (effect->verdict != CAUSE_NONE && effect->verdict != CAUSE_RETURNED &&
              effect->verdict != CAUSE_WAS_STOPPING)
         telling_add(t, a,
-                    arena_printf(a, "Nothing more was done, because %s",
+                    arena_printf(a, "Then it stayed failed, because %s",
                                  cause_text(effect->verdict, effect->to, &phrase)));
 }
 
@@ -85,7 +85,8 @@ static struct telling of_failure(const struct story *s, struct arena *a)
     if (strcmp(s->name, first->name) == 0)
         t.title = arena_printf(a, "%s failed", s->name);
     telling_add(&t, a,
-                arena_printf(a, "On %s: %s", first->from != NULL ? first->from : "its node",
+                arena_printf(a, "%s %s: %s", first->failures > 1 ? "First on" : "On",
+                             first->from != NULL ? first->from : "its node",
                              failure_in_words(first->failure, a)));
     add_verdict(&t, first, a);
     return t;

@@ -91,6 +91,17 @@ static bool is_about_access(const struct story *s)
     return !s->has_more_events;
 }
 
+static const char *access_in_words(const struct story *s)
+{
+    enum command_kind command = s->events[0]->event.command;
+
+    if (s->event_count == 1 && command == COMMAND_INVITATION_CREATE)
+        return "An invitation was made";
+    if (s->event_count == 1 && command == COMMAND_USER_JOIN)
+        return "An invited user logged in";
+    return "Access to the cluster was changed";
+}
+
 struct telling telling_of_settings(const struct story *s, struct arena *a)
 {
     unsigned created = objects_in(s->created), deleted = objects_in(s->deleted);
@@ -100,7 +111,7 @@ struct telling telling_of_settings(const struct story *s, struct arena *a)
     if (first->command == COMMAND_CLUSTER_INIT && s->changed == 1 && created == 0)
         return (struct telling){t.kind, t.sign, "The cluster was founded", ""};
     if (created + deleted == 0 && is_about_access(s)) {
-        t.title = "Access to the cluster was changed";
+        t.title = access_in_words(s);
     } else if (created + deleted == 0) {
         t.title = arena_printf(a, "Settings of %s were changed", telling_names(s, a));
     } else if (created + deleted == 1 && s->name_count == 1) {

@@ -93,6 +93,7 @@ def test_the_page_follows_a_failover_though_its_own_node_is_the_one_killed():
 
             c.script("kill", "n1")
             w.shows(r"as n[23] sees it(.|\n)*▲ If n2 or n3 fails now, everything stops")
+            w.shows(r"n1 was lost")
             w.press("/ngi\r")
             w.shows(r"✓ web +on n2: Online")
             w.press("\r")

@@ -98,7 +98,7 @@ def test_three_nodes_tell_each_beginning_and_end_once_and_one_at_a_time(cluster,
     assert (first["kind"], first["severity"], first["cluster"]) == \
         ("group-failed", "critical", cluster.rpc("n1").call("cluster.get")["name"])
     assert first["id"] == last["id"] and "a<b>" in first["title"] and first["advice"]
-    assert first["url"].startswith("https://127.0.0.1:")
+    assert first["url"].startswith("https://127.0.0.1:") and "-job failed on n" in first["detail"]
 
 
 def test_another_node_goes_on_for_one_that_dies_while_it_tells(cluster, box, tmp_path):

@@ -5,8 +5,9 @@
 struct value message_of(struct arena *a, const struct teller *t, const char *id, const char *state,
                         const struct value *item)
 {
-    static const char *const of_item[] = {"severity", "kind",   "key",   "title", "text",    "does",
-                                          "advice",   "object", "names", "count", "since_ms"};
+    static const char *const of_item[] = {"severity", "kind",   "key",   "title",
+                                          "text",     "detail", "does",  "advice",
+                                          "object",   "names",  "count", "since_ms"};
     struct value message = TREE_MAP;
 
     tree_put(a, &message, "id", tree_text(id));

@@ -89,7 +89,11 @@ const ACTIONS = {
         says: p => p.drain ? `Drain ${p.name} for maintenance` : `Pause ${p.name}`,
         words: p => p.drain ? ['--drain'] : [],
         means: p => `${p.name} takes no groups until somebody resumes it. It keeps its vote.`,
-        options: [{ flag: 1, text: 'What cannot move stays, and runs on', words: ['--remain'] }],
+        options: [{
+            flag: 1,
+            text: 'Let groups stay that are locked, or fail on the next node',
+            words: ['--remain'],
+        }],
     },
     'node.resume': {
         route: 'nodes/resume',

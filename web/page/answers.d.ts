@@ -99,7 +99,7 @@ interface ClusterEvent {
 interface Risk {
     mark?: Mark;
     text?: string;
-    nodes?: {name: string, mark?: Mark, text?: string}[];
+    nodes?: {name: string, mark?: Mark, text?: string, stops_all?: boolean}[];
 }
 
 interface WhyAnswer {

@@ -4,7 +4,7 @@ import { actionOf, commandOf, isOffered, requestOf } from './actions.js';
 import { closeDialogs, openDialog } from './dialog.js';
 import { h } from './dom.js';
 import { carryOut } from './outcome.js';
-import { button } from './parts.js';
+import { button, note } from './parts.js';
 import { forecastView, refusalOf, rehearser } from './rehearsal.js';
 import { state } from './state.js';
 
@@ -43,6 +43,14 @@ function optionsView(call, changed) {
     });
 }
 
+/**
+ * A drain is harmless, but the reboot that follows it may not be.
+ * @type {(name: string) => View}
+ */
+const rebootWarning = name => state.risk?.nodes?.some(n => n.name === name && n.stops_all) &&
+    note('warning', h('strong', {}, `Do not reboot or stop ${name} now: `),
+        'the majority needs its vote, and everything would stop.');
+
 /** @type {(offered: Call) => void} */
 function showPreview(offered) {
     const call = { method: offered.method, params: { ...offered.params } },
@@ -65,6 +73,7 @@ function showPreview(offered) {
         load: () => rehearse(`${requestOf(call).target}?dry_run=true`, requestOf(call).body),
         top: () => [
             means && h('p', {}, means(params)),
+            call.method === 'node.pause' && rebootWarning(params.name),
             call.method === 'group.move' && targetView(params, reload),
             optionsView(call, reload),
         ],
