@@ -99,7 +99,7 @@ Test(api_table, an_unknown_parameter_is_named_with_those_that_there_are)
     cr_expect_eq(check_one(list, "sinces", one, NULL, fault), ERROR_INVALID_PARAMETER);
     cr_expect_str_eq(fault,
                      "events.list has no parameter `sinces`; it takes: since limit candidates "
-                     "client seq until_ms timeout_ms stale");
+                     "before client seq until_ms timeout_ms stale");
     cr_expect_eq(check_one(list, "sin", one, NULL, fault), ERROR_INVALID_PARAMETER);
     cr_expect_eq(check_one(list, "", one, NULL, fault), ERROR_INVALID_PARAMETER);
     cr_expect_eq(check_one(list, "method", one, NULL, fault), ERROR_INVALID_PARAMETER);

@@ -185,6 +185,9 @@ class Tour:
         self.close_dialogs()
         page.wait_text("2 of 3 nodes up", "everything stops", within="header")
         page.wait_text("n1 is down", within="#care")
+        page.press("Drain…", within=card("n3"))
+        page.wait_text("Do not reboot or stop n3 now", "This would happen", within=DIALOG)
+        self.close_dialogs()
         page.wait_text("n1 was lost", "postgres n1 → n3, away for", within="#stories")
         page.check()
 
