@@ -276,7 +276,7 @@ struct group {
     uint32_t ending_ms;
     uint64_t ending_resource, ending_since_ms;
     uint64_t changed_index; /* As in struct settings; its resources count, too. */
-    uint64_t wanted_index;  /* Last change of what is wanted online of it, except by a *_SET. */
+    uint64_t wanted_index;  /* Last change of what is wanted online of it: state/changed.h. */
     /* Common properties (docs/properties.md for each). */
     char *description;
     uint32_t failover_threshold; /* 0xFFFFFFFF: number of nodes - 1. */

@@ -1,5 +1,6 @@
 #include "groupmgr/commands/persistent.h"
 
+#include "groupmgr/state/changed.h"
 #include "groupmgr/state/digest.h"
 #include "groupmgr/state/predicates.h"
 #include "groupmgr/state/refuse.h"
@@ -64,6 +65,7 @@ void persistent_set_group(struct cluster *c, struct group_record *g, const struc
     if (cmd->settings.persistent == PERSISTENT_KEEP)
         return;
     g->group.persistent_online = cmd->settings.persistent == PERSISTENT_ONLINE;
+    changed_wanted(c, g); /* The resources' own `changed_index` does not tell of this. */
     for (unsigned i = 0; i < g->group.resource_count; i++) {
         struct resource *r = g->group.resources[i];
         bool was_wanted = r->persistent < 0 ? was_online : r->persistent == 1;

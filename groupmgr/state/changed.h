@@ -23,7 +23,7 @@ void changed_all(struct cluster *c);
 
 /* Note that the name of a group is free again, since no object is left to tell of that. */
 void changed_group_names(struct cluster *c);
-/* Note that an operation has changed whether `g`, or a resource of it, is wanted online. */
+/* Note a change of whether `g`, or a resource of it, is wanted online. */
 void changed_wanted(struct cluster *c, struct group_record *g);
 
 /* Read one of these indices from a snapshot, after the cluster's index, level and epoch. */

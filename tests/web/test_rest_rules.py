@@ -221,6 +221,15 @@ def test_an_editor_does_not_start_what_was_stopped_meanwhile(api, kind):
     assert api.get(path)["state"] == "Online"
 
 
+def test_an_editor_of_a_resource_does_not_undo_what_its_group_was_set_to(api):
+    api("PUT", "/groups/wished", {"resources": [{"name": "wished", "type": "dummy"}]})
+    api("PATCH", "/resources/wished", {"persistent": True})
+    read = api("GET", "/resources/wished/settings")
+    api("PATCH", "/groups/wished", {"persistent": False})
+
+    api("PUT", "/resources/wished", read.json, 412, If_Match=read.headers["ETag"])
+
+
 def test_of_editors_who_have_read_the_same_only_one_wins(api, web):
     api("PUT", "/groups/raced", {})
     tag = {"If-Match": api("GET", "/groups/raced").headers["ETag"]}
