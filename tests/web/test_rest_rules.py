@@ -277,10 +277,15 @@ def test_a_drain_ends_when_its_last_group_has_arrived(api, cluster, tmp_path):
     place = begun.headers["Location"].removeprefix(PREFIX)
     wait_for(lambda: api.get("/groups/late")["owner"] != "n3")
     assert not api.get(place)["ended"]
-    with contextlib.closing(cluster.rpc("n1")) as rpc:
-        for _ in range(520):  # Push the drain's beginning out of the kept events.
-            rpc.call("node.set", name="n1", properties={"Description": "x"})
-    assert api.get("/events?limit=1000")[0]["index"] > begun.json["index"]
+
+    def make_events(count):
+        with contextlib.closing(cluster.rpc("n1")) as rpc:
+            for _ in range(count):
+                rpc.call("node.set", name="n1", properties={"Description": "x"})
+    # Push the drain's beginning out of the 2,048 events that events.list answers at most.
+    with concurrent.futures.ThreadPoolExecutor(8) as pool:
+        list(pool.map(make_events, [256] * 8))
+    assert api.get("/events?limit=10000")[0]["index"] > begun.json["index"]
     assert not api.get(place)["ended"]
     gates["late"].touch()
 
