@@ -41,6 +41,18 @@ unsigned http_status_of(uint32_t code)
     }
 }
 
+/* The table's advice is for users of the command. */
+static const char *advice_over_http(uint32_t code)
+{
+    if (code == ERROR_ACCESS_DENIED)
+        return "log in with an account whose role allows it, or send a token that does "
+               "(`holdfast token create`)";
+    if (code == ERROR_CLUSTER_NO_QUORUM)
+        return "bring a majority of the nodes back; with ?stale=true a read is answered from this "
+               "node's copy";
+    return error_advice(code);
+}
+
 void http_problem(struct exchange *x, unsigned status, uint32_t code, const char *format, ...)
 {
     char detail[DETAIL_BYTES_MAX];
@@ -59,7 +71,7 @@ void http_problem(struct exchange *x, unsigned status, uint32_t code, const char
     sink_kv_uint(&j.sink, "status", status);
     sink_kv_str(&j.sink, "detail", detail);
     sink_kv_uint(&j.sink, "code", code);
-    sink_kv_str(&j.sink, "advice", error_advice(code));
+    sink_kv_str(&j.sink, "advice", advice_over_http(code));
     bytes_append(&body, "\n", 1);
     if (status == 503)
         http_add_header(x, "Retry-After", "1");

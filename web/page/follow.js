@@ -28,6 +28,8 @@ function take(overview) {
 /** @type {(problem: import('./api.js').Problem) => void} */
 function miss(problem) {
     state.risk = null;
+    if (state.atMs !== null)
+        state.overview = null; // Another moment's cluster must not pass for this one's.
     state.link = problem.status === 0 ? 'no-server' : problem.daemonGone ? 'no-daemon' : 'live';
     state.trouble = state.link === 'live' && problem.status !== 401 ? problem.message : '';
 }

@@ -1,26 +1,39 @@
 // The page as it was. The moment stands in the address, as #at=MILLISECONDS, so a link shows it to
 // a colleague, and the browser's Back leads to the present.
+import { problemOf, read } from './api.js';
 import { localTime, presentMs, timeOfDay } from './clock.js';
 import { closeDialogs } from './dialog.js';
 import { byId, h } from './dom.js';
 import { button } from './parts.js';
-import { redraw, send, state } from './state.js';
+import { hasRole, redraw, send, state } from './state.js';
 
 /** @typedef {import('./dom.js').View} View */
 
 const TEN_MINUTES_MS = 600000;
+const STORIES_KEPT = 500;
 
 /** What the slider spans. */
 let span = { fromMs: 0, toMs: 0 };
 
-/** Takes the moment from the address. */
+/** Lets the slider reach back to the oldest story that the node has. */
+async function widenSpan() {
+    /** @type {Story[]} */
+    const all = await read(`/stories?limit=${STORIES_KEPT}`).catch(error => problemOf(error) && []);
+
+    span.fromMs = Math.min(span.fromMs, all.at(-1)?.stamp_ms || span.fromMs);
+    redraw();
+}
+
+/** Takes the moment from the address. One in the future means the present. */
 export function readMoment() {
     const asked = Number(new URLSearchParams(location.hash.slice(1)).get('at'));
-    const atMs = asked > 0 && asked < Date.UTC(9999, 0) ? Math.round(asked) : null;
+    const atMs = asked > 0 && asked < presentMs() + TEN_MINUTES_MS ? Math.round(asked) : null;
 
     if (atMs !== null && state.atMs === null) {
         const oldestMs = state.overview?.stories?.at(-1)?.stamp_ms ?? atMs - TEN_MINUTES_MS;
         span = { fromMs: oldestMs, toMs: presentMs() };
+        if (hasRole('read'))
+            widenSpan();
     }
     if (atMs !== null)
         span = { fromMs: Math.min(span.fromMs, atMs), toMs: Math.max(span.toMs, atMs) };
