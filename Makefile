@@ -491,12 +491,12 @@ clean:
 # `make bench` compares with bare libraft and etcd; BENCH=quick takes a minute.
 # Always the release build: sanitizers would measure themselves.
 bench_objects = $(call objects,$(addprefix tests/bench/,$(1)))
-$(BUILD)/tests/bench/load: $(call bench_objects,load.c request.c histogram.c tool.c) $(GROUPMGR)
+$(BUILD)/tests/bench/load: $(call bench_objects,load.c request.c latencies.c tool.c) $(GROUPMGR)
 $(BUILD)/tests/bench/flood: $(call bench_objects,flood.c tool.c)
 $(BUILD)/tests/bench/load $(BUILD)/tests/bench/flood: $(CLIENTNET) $(BASE)
 	@$(if $(V),,echo "  LINK  $@")
 	$(Q)$(CC) $(LDFLAGS) -o $@ $^ $(LIBS_CLIENT) $(LIBS_TLS) $(LIBS_BASE)
-$(BUILD)/tests/bench/libraft: $(call bench_objects,libraft.c histogram.c) $(BASE)
+$(BUILD)/tests/bench/libraft: $(call bench_objects,libraft.c latencies.c) $(BASE)
 	@$(if $(V),,echo "  LINK  $@")
 	$(Q)$(CC) $(LDFLAGS) -o $@ $^ -lraft -luv $(LIBS_BASE)
 

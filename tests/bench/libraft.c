@@ -20,7 +20,7 @@
 #include <uv.h>
 
 #include "base/memory.h"
-#include "tests/bench/histogram.h"
+#include "tests/bench/latencies.h"
 
 enum {
     NODES = 3,
@@ -54,7 +54,7 @@ struct node {
     struct slot slots[OUTSTANDING_MAX];
     unsigned outstanding;
     uint64_t begin_ns, end_ns, errors;
-    struct histogram latencies;
+    struct latencies latencies;
 };
 
 static void die(const char *what, const char *why) __attribute__((noreturn));
@@ -103,13 +103,13 @@ static int fsm_restore(struct raft_fsm *fsm, struct raft_buffer *buf)
 
 static void report(const struct node *n)
 {
-    const struct histogram *h = &n->latencies;
+    const struct latencies *h = &n->latencies;
 
     printf("{\"calls_per_s\": %.1f, \"p50_us\": %llu, \"p99_us\": %llu, \"max_us\": %llu, "
            "\"errors\": %llu}\n",
            (double)h->count * 1e9 / (double)(n->end_ns - n->begin_ns),
-           (unsigned long long)histogram_percentile(h, 50),
-           (unsigned long long)histogram_percentile(h, 99), (unsigned long long)h->max_us,
+           (unsigned long long)latencies_percentile(h, 50),
+           (unsigned long long)latencies_percentile(h, 99), (unsigned long long)h->max_us,
            (unsigned long long)n->errors);
 }
 
@@ -132,7 +132,7 @@ static void applied(struct raft_apply *req, int status, void *result)
     if (status != 0)
         n->errors++;
     else if (now >= n->begin_ns && now < n->end_ns)
-        histogram_add(&n->latencies, (now - s->sent_ns) / 1000);
+        latencies_add(&n->latencies, (now - s->sent_ns) / 1000);
     if (status == 0 && now < n->end_ns)
         submit(s);
     slot_done(n);
@@ -161,7 +161,7 @@ static void run(struct node *n, unsigned outstanding, double warmup, double seco
         puts("follower");
         return;
     }
-    n->latencies = (struct histogram){0};
+    n->latencies = (struct latencies){0};
     n->errors = 0;
     n->begin_ns = uv_hrtime() + (uint64_t)(warmup * 1e9);
     n->end_ns = n->begin_ns + (uint64_t)(seconds * 1e9);

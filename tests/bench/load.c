@@ -22,7 +22,7 @@
 #include "base/error.h"
 #include "base/memory.h"
 #include "net/client_private.h"
-#include "tests/bench/histogram.h"
+#include "tests/bench/latencies.h"
 #include "tests/bench/request.h"
 #include "tests/bench/tool.h"
 
@@ -58,7 +58,7 @@ struct load {
     uint64_t begin_ns, end_ns; /* Of the measurement; 0: not yet known. */
     uint64_t errors, cpu_begin_us;
     uint32_t first_error;
-    struct histogram latencies;
+    struct latencies latencies;
 };
 
 /* CLOCK_MONOTONIC is read without a system call. */
@@ -155,7 +155,7 @@ static void called(struct load *l, struct client *c, enum answer answer, uint32_
         if (l->cpu_begin_us == 0)
             l->cpu_begin_us = cpu_us();
         if (answer == ANSWER_GOOD)
-            histogram_add(&l->latencies, (now - c->sent_ns) / 1000);
+            latencies_add(&l->latencies, (now - c->sent_ns) / 1000);
         else if (l->errors++ == 0)
             l->first_error = code;
     }
@@ -202,13 +202,13 @@ static void run(struct load *l)
 
 static void report(const struct load *l)
 {
-    const struct histogram *h = &l->latencies;
+    const struct latencies *h = &l->latencies;
     double cpu = l->cpu_begin_us == 0 ? 0 : (double)(cpu_us() - l->cpu_begin_us) / 1e6;
 
     printf("{\"calls_per_s\": %.1f, \"p50_us\": %llu, \"p99_us\": %llu, \"max_us\": %llu, "
            "\"errors\": %llu, \"error\": \"%s\", \"cpu\": %.3f, \"bytes\": %zu}\n",
-           (double)h->count / l->seconds, (unsigned long long)histogram_percentile(h, 50),
-           (unsigned long long)histogram_percentile(h, 99), (unsigned long long)h->max_us,
+           (double)h->count / l->seconds, (unsigned long long)latencies_percentile(h, 50),
+           (unsigned long long)latencies_percentile(h, 99), (unsigned long long)h->max_us,
            (unsigned long long)l->errors, l->errors > 0 ? error_name(l->first_error) : "",
            cpu / l->seconds, request_logged_bytes(l->filler));
 }
