@@ -158,6 +158,12 @@ class Tour:
 
     def drains_and_resumes_a_node(self):
         page = self.page
+        pinned = self.client.group("files")["resources"][0]["name"]
+        self.client.change("resource.set", name=pinned, possible=["n3"])
+        page.press("Drain…", within=card("n3"))
+        page.wait_text("The drain would fail", "files would stay on n3", within=DIALOG)
+        self.close_dialogs()
+        self.client.change("resource.set", name=pinned, possible=[])
         page.press("Drain…", within=card("n3"))
         self.confirm("Drain n3 for maintenance", "files Online on n3 Online on",
                      "holdfast node pause n3 --drain", outcome="n3 is drained")

@@ -51,6 +51,15 @@ const rebootWarning = name => state.risk?.nodes?.some(n => n.name === name && n.
     note('warning', h('strong', {}, `Do not reboot or stop ${name} now: `),
         'the majority needs its vote, and everything would stop.');
 
+/** @type {(name: string, rehearsal: Rehearsal) => View} */
+function stuckWarning(name, { groups }) {
+    const stuck = (groups ?? []).filter(g => g.owner === name && g.state !== 'Offline');
+
+    return stuck.length > 0 && note('warning', h('strong', {}, 'The drain would fail: '),
+        stuck[0].name, stuck.length > 1 && ` and ${stuck.length - 1} more`,
+        ` would stay on ${name}.`);
+}
+
 /** @type {(offered: Call) => void} */
 function showPreview(offered) {
     const call = { method: offered.method, params: { ...offered.params } },
@@ -77,7 +86,10 @@ function showPreview(offered) {
             call.method === 'group.move' && targetView(params, reload),
             optionsView(call, reload),
         ],
-        body: forecastView,
+        body: forecast => [
+            params.drain && stuckWarning(params.name, forecast),
+            forecastView(forecast),
+        ],
         buttons: forecast => button(says(params), confirm, isDangerous() ? 'danger' : 'main', {
             key: 'confirm',
             disabled: !forecast || !!refusalOf(forecast) || !isOffered(call),

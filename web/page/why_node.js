@@ -28,6 +28,18 @@ function troubleView({ trouble, quarantined_until_ms: quarantineMs, drain, fenci
     ];
 }
 
+/** The kinds of item that nothing else in the dialog tells. */
+const REMARKS = [
+    'exposed', 'node-unsteady', 'node-disk', 'node-aio', 'node-deviant', 'node-refused',
+    'refused-by', 'no-fence-device', 'certificate',
+];
+
+/** @type {(name: string) => View} */
+const remarksView = name => (shown().attention ?? [])
+    .filter(item => REMARKS.includes(item.kind ?? '') && item.names?.includes(name))
+    .map(({ title, text, advice }) => note('warning', h('strong', {}, ended(title)), ' ',
+        prose(ended(text)), advice && [' What you can do: ', prose(ended(advice))]));
+
 /** @type {(answer: WhyAnswer) => View} */
 function body(answer) {
     const { node } = answer, groups = answer.groups ?? [];
@@ -40,6 +52,7 @@ function body(answer) {
             node.witness && ' It is a witness: it votes, and runs no groups.'),
         !isOld(answer) && because(`It is ${node.state}`, node.why),
         troubleView(node),
+        remarksView(node.name),
         groups.length > 0 && h('h3', {}, 'Its groups, and those that a drain took away'),
         cutTable(['Group', 'On', 'Came there because'], groups, group => [
             button(group.name, () => showGroup(group.name), 'link'),
