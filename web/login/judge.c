@@ -82,8 +82,9 @@ static uint32_t take_verdict(const struct value *you, struct visitor *v, const c
     const char *access;
 
     if (!value_get_str(you, "access", SIZE_MAX, &access) || !role_parse(access, &v->role)) {
-        *ret_message = "this node has not caught up with the cluster, so it cannot tell who may do "
-                       "what: ask another node";
+        *ret_message = "this node has not caught up with a majority since its start, so it cannot "
+                       "tell who may do what: ask another node, or start the others. Root on this "
+                       "node can look with `holdfast watch`";
         return ERROR_NOT_READY;
     }
     if (v->kind != VISITOR_PASSWORD)

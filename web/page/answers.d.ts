@@ -176,6 +176,7 @@ interface Operation {
     ended?: boolean;
     outcome?: string;
     end_text?: string;
+    ended_ms?: number;
     group?: string;
     state?: string;
     owner?: string;

@@ -1,6 +1,7 @@
 // Makes a call that was confirmed, follows it to its end, and tells how it went.
 import { actionOf, requestOf } from './actions.js';
 import { path, problemOf, request, sleep } from './api.js';
+import { timeOfDay } from './clock.js';
 import { h } from './dom.js';
 import { button, counted, ended, mark } from './parts.js';
 import { redraw } from './state.js';
@@ -26,7 +27,7 @@ async function operationProgress(id) {
     if (!op.ended)
         return { mark: 'busy', text: op.queued ? `It waits: ${op.wait_text}` : 'Under way…' };
     if (op.outcome === 'done')
-        return { mark: 'ok', text: `Done: ${where}` };
+        return { mark: 'ok', text: `Done: ${where}, as of ${timeOfDay(op.ended_ms ?? 0)}` };
     if (op.outcome === 'failed')
         return { mark: 'critical', text: `It has failed: ${ended(op.end_text)} ${where}` };
     return { mark: 'warning', text: `It was ${op.outcome}: ${ended(op.end_text)} ${where}` };
