@@ -560,6 +560,7 @@ Test(pulse, a_later_renewal_does_not_make_this_node_forget_an_earlier_one)
     w.config.timing.pulse_ms = 1; /* From now on each renewal is late. */
     for (unsigned i = 0; i < 3; i++) {
         unsigned leases = w.leases;
+        w.first_deadline_ms = 0;
         pass(10);
         uint64_t first = clock_boot_ms();
         pulse_on_leadership(w.pulse); /* Renews. */
@@ -568,7 +569,7 @@ Test(pulse, a_later_renewal_does_not_make_this_node_forget_an_earlier_one)
             pass((unsigned)(first + APART_MS - sent));
         pulse_on_leadership(w.pulse);
         RUN_UNTIL(&w, w.leases > leases);
-        cr_assert_leq(w.deadline_ms, sent + lease_ms(&w), "the first one counts by itself");
+        cr_assert_leq(w.first_deadline_ms, sent + lease_ms(&w), "the first one counts by itself");
         RUN_UNTIL(&w, w.leases > leases + 1);
         cr_assert_geq(w.deadline_ms, first + APART_MS + lease_ms(&w));
         settle(&w);

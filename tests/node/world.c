@@ -136,6 +136,8 @@ static void on_lease(uint64_t incarnation, uint64_t asked_ms, uint64_t deadline_
     w->leases++;
     w->incarnation = incarnation;
     w->deadline_ms = deadline_ms;
+    if (w->first_deadline_ms == 0)
+        w->first_deadline_ms = deadline_ms;
     w->told_ms = clock_boot_ms();
 }
 

@@ -32,6 +32,7 @@ struct world {
     unsigned leases, joined, lost;
     unsigned leases_at_join; /* When `joined` was last counted. */
     uint64_t incarnation, deadline_ms, told_ms;
+    uint64_t first_deadline_ms; /* The first since the test set it to 0: a step may tell two. */
 };
 
 void world_setup(struct world *w);
