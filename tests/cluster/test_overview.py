@@ -39,7 +39,8 @@ def story(client, title):
 
 
 def groups_of(seen):
-    return {g["name"]: (n["name"], g["mark"], g["word"]) for n in seen["nodes"] for g in n["groups"]}
+    return {g["name"]: (n["name"], g["mark"], g["word"])
+            for n in seen["nodes"] for g in n["groups"]}
 
 
 def test_a_failure_is_red_until_its_action_has_mended_it():
@@ -86,7 +87,8 @@ def test_a_large_failover_keeps_its_beginning_and_no_majority_shows_nothing_as_r
         first = client.ask("events.list", limit=1)[0]["number"]
 
         c.script("kill", "n3")
-        overview_when(client, lambda seen: all_run(len(names))(seen) and not seen["nodes"][2]["groups"])
+        overview_when(client,
+                      lambda seen: all_run(len(names))(seen) and not seen["nodes"][2]["groups"])
         brief = story(client, "n3 was lost")
         lost = client.ask("stories.get", id=brief["id"])
         assert brief["count"] == len(lost["effects"]) and brief["effects"] == lost["effects"][:8]
@@ -105,7 +107,8 @@ def test_a_large_failover_keeps_its_beginning_and_no_majority_shows_nothing_as_r
 
         c.script("kill", "n2")
         with contextlib.closing(c.rpc("n1")) as rpc:
-            alone = wait_for(lambda: not (o := rpc.call("cluster.overview", stale=True))["quorum"] and o)
+            alone = wait_for(
+                lambda: not (o := rpc.call("cluster.overview", stale=True))["quorum"] and o)
         assert alone["verdict"]["mark"] == "critical" and alone["counts"]["groups_as_wanted"] == 0
         assert not [g for g in groups_of(alone).values() if g[1] == "ok" or g[2] == "Online"]
         assert not any(item["actions"] for item in alone["attention"])

@@ -212,8 +212,11 @@ class Tour:
         page.press("Back to now", within="#past")
         self.see("postgres", "n3")
         page.press("As it was…", within="header")
+        founded_ms = self.client.ask("stories.list", limit=500)[-1]["stamp_ms"]
+        page.wait(lambda: int(page.element("#slider").get_attribute("min")) <= founded_ms,
+                  "the slider to reach the oldest story")
         page.keys(Keys.HOME)  # The slider has the focus.
-        self.see("postgres", "n1")
+        page.wait_count("[data-focus=postgres]", 0)
         page.driver.back()
         self.see("postgres", "n3")
         page.press("Earlier…", within="#stories")
