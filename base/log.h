@@ -25,7 +25,7 @@ bool log_format_parse(const char *name, enum log_format *ret);
 /* Choose the format. Call this before log_open(), while the process has one thread. */
 void log_set_format(enum log_format format);
 
-/* What a line is about. JSON and the journal have these as fields; a line of text lacks them, so
+/* The objects of a line. JSON and the journal have these as fields; a line of text lacks them, so
  * its words must name the same. Members that do not apply are NULL or 0. */
 struct log_about {
     const char *group, *resource, *node;

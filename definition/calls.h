@@ -1,4 +1,4 @@
-/* What the files behind remote.h share. Results are as there. */
+/* Shared parts of the files behind remote.h. Results are as there. */
 #ifndef HOLDFAST_DEFINITION_CALLS_H
 #define HOLDFAST_DEFINITION_CALLS_H
 

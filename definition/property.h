@@ -1,4 +1,4 @@
-/* What a client knows of properties. The facts come from the tables that the state machine and the
+/* Properties as a client knows them. The facts come from the tables that the state machine and the
  * resource types use, and for the members of families from a node. Pure; any thread. */
 #ifndef HOLDFAST_DEFINITION_PROPERTY_H
 #define HOLDFAST_DEFINITION_PROPERTY_H

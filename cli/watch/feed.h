@@ -1,4 +1,4 @@
-/* What the askers of `holdfast watch` do: follow one call, or ask why. */
+/* The tasks of `holdfast watch`'s askers: follow one call, or ask why. */
 #ifndef HOLDFAST_CLI_WATCH_FEED_H
 #define HOLDFAST_CLI_WATCH_FEED_H
 

@@ -1,4 +1,4 @@
-/* What needs care: each item with what Holdfast does about it, and what the operator can type. */
+/* The section of care: each item, what Holdfast does about it, and what the operator can type. */
 #include "cli/watch/page_private.h"
 
 /* Get `word` as a shell takes it for one word. */

@@ -1,4 +1,4 @@
-/* What the sections of the page share: fields, marks, headings, ages. */
+/* Shared parts of the page's sections: fields, marks, headings, ages. */
 #include "base/duration.h"
 #include "cli/watch/page_private.h"
 

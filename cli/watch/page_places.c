@@ -1,4 +1,4 @@
-/* What runs where: nodes in their fixed order, as cards or as a grid of counts; and the list of
+/* The section of places: nodes in fixed order, as cards or as a grid of counts; and the list of
  * what a search has found. */
 #include <limits.h>
 

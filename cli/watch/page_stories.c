@@ -1,4 +1,4 @@
-/* What happened last, and why: a story for each cause, with its effects on groups. */
+/* The section of stories: one for each cause, with its effects on groups. */
 #include <inttypes.h>
 
 #include "base/duration.h"

@@ -10,7 +10,7 @@
 struct layout {
     struct sheet head, body;
     unsigned rows; /* For the body. */
-    unsigned *top; /* Its first line that is shown. */
+    unsigned *top; /* The first line that is shown. */
 };
 
 /* Where a target stands in the body. */

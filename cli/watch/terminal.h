@@ -14,7 +14,7 @@ struct terminal {
     unsigned columns, rows; /* At least 1. */
     struct termios modes_before;
     sigset_t mask_before;
-    struct bytes *shown; /* What each row shows; NULL: not known. */
+    struct bytes *shown; /* The text of each row; NULL: not known. */
 };
 
 /* Take the terminal over. Returns false, having changed nothing, if `in` is no terminal. */

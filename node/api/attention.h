@@ -105,7 +105,7 @@ struct attention_names {
 struct attention_action {
     const char *label; /* "Start it again" */
     const char *method;
-    const char *name;   /* Its parameter `name`. */
+    const char *name;   /* The parameter `name`. */
     const char *option; /* One more parameter, which has `option_value`; NULL: none. */
     bool option_value;
     bool destructive; /* The call cannot be undone. */

@@ -1,4 +1,4 @@
-/* What a console shows of an item besides its text: a title, the text without what the title says,
+/* An item's words for a console, besides its text: a title, the text without what the title says,
  * and the calls that help. */
 #include <ctype.h>
 #include <string.h>

@@ -1,4 +1,4 @@
-/* What would become of the groups if one node were lost now, by a rehearsal (groupmgr/rehearse.h).
+/* The fate of the groups if one node were lost now, by a rehearsal (groupmgr/rehearse.h).
  * Pure; any thread. */
 #ifndef HOLDFAST_NODE_API_FORECAST_H
 #define HOLDFAST_NODE_API_FORECAST_H
@@ -31,10 +31,10 @@ struct fated {
     unsigned count;                               /* All groups, named or not. */
 };
 
-/* What must happen before any group of the node goes on. The fates are those after it. */
+/* The step needed before any group of the node goes on. The fates are those after it. */
 enum forecast_fencing {
     FORECAST_UNFENCED,
-    FORECAST_BY_DEVICE, /* Its fence devices switch the node off. */
+    FORECAST_BY_DEVICE, /* Fence devices switch the node off. */
     FORECAST_BY_HAND,   /* FencingRequired without a device: an operator confirms that it is off. */
 };
 

@@ -6,7 +6,7 @@
 
 enum { NAMED_MAX = 3 }; /* Names in one clause of a text. */
 
-/* What the loss of a node means. The worst comes last. */
+/* The result of a node's loss. The worst comes last. */
 enum danger {
     DANGER_NONE,
     DANGER_UNKNOWN, /* There is no forecast yet. */

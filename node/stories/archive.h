@@ -12,7 +12,7 @@ enum { ARCHIVE_EVENTS_MAX = 32768, ARCHIVE_BYTES_MAX = 8 << 20, ARCHIVE_BLOCK_EV
 /* A zeroed struct is an empty archive. */
 struct archive {
     struct archive_block *blocks[ARCHIVE_EVENTS_MAX / ARCHIVE_BLOCK_EVENTS]; /* A ring; owned. */
-    unsigned oldest;                                                         /* Its beginning. */
+    unsigned oldest;                                                         /* The first block. */
     uint64_t first; /* Number of the oldest event, as cluster_event_total() counts. */
     unsigned count;
     size_t bytes;

@@ -1,4 +1,4 @@
-/* What has happened in the cluster, as this node has seen it: the events folded into stories, and
+/* The history of the cluster, as this node has seen it: the events folded into stories, and
  * an archive of the events themselves. docs/overview.md.
  *
  * The replicated state keeps only EVENTS_MAX events, and one failover may make many thousands. A

@@ -8,12 +8,12 @@
 #include "node/stories/chronicle.h"
 #include "node/stories/silences.h"
 
-/* What is remembered of a group from one event to the next. */
+/* The memory of a group from one event to the next. */
 struct track {
     uint64_t group;
     uint32_t owner;       /* 0: not known. */
     uint64_t moved_index; /* The command that last gave it another owner. */
-    struct effect *last;  /* Its newest effect; NULL: none is kept. */
+    struct effect *last;  /* The newest effect; NULL: none is kept. */
     UT_hash_handle hh;
 };
 

@@ -31,7 +31,7 @@ enum story_kind {
     STORY_GAP,  /* Events that this node has not seen. */
 };
 
-/* What a story's cause has done to one group. */
+/* The effect of a story's cause on one group. */
 struct effect {
     struct story *story;
     uint64_t group;
@@ -42,7 +42,7 @@ struct effect {
      * the group over: the group is away until it runs again. */
     bool open;
     bool taken_over; /* Since then only `open` and the times have changed. */
-    bool unknown;    /* Its end fell into a gap. */
+    bool unknown;    /* The end fell into a gap. */
     bool with_node;  /* `left_ms` is the last sign of life of the story's node. */
     enum group_state state;
     enum cause setback; /* Why the operation was given up or undone; else CAUSE_NONE. */

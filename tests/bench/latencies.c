@@ -7,7 +7,7 @@ static unsigned bucket_of(uint64_t us)
 {
     unsigned shift = 0;
 
-    while ((us >> shift) >= 2 * LATENCIES_STEPS)
+    while ((us >> shift) >= (uint64_t)2 * LATENCIES_STEPS)
         shift++;
     unsigned bucket = shift * LATENCIES_STEPS + (unsigned)(us >> shift);
     return bucket < LATENCIES_BUCKETS ? bucket : LATENCIES_BUCKETS - 1;

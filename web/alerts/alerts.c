@@ -32,7 +32,7 @@ struct alerts {
     /* The rest is the thread's. */
     struct schedule schedule;
     struct look_memory memory;
-    /* What this node has told alone, since the ledger could not be written: a map from key to
+    /* Alerts told by this node alone, as the ledger could not be written: a map from key to
      * message, in MessagePack. */
     struct bytes own_told;
     uint64_t turn_number, turn_since_ms; /* The last turn that was read, and when first. */

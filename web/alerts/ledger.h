@@ -1,4 +1,4 @@
-/* What was told, and whose turn it is to tell: kept in the cluster's registry, below
+/* The told alerts, and whose turn it is: kept in the cluster's registry, below
  * Holdfast\Alerts, so that any node can go on where another has stopped.
  *
  * Invariant: while no node fails, one node tells at a time, and tells each beginning and end once.

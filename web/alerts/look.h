@@ -1,4 +1,4 @@
-/* What this node sees of the things that need care. All functions block; one thread. */
+/* This node's view of the things that need care. All functions block; one thread. */
 #ifndef HOLDFAST_WEB_ALERTS_LOOK_H
 #define HOLDFAST_WEB_ALERTS_LOOK_H
 
@@ -14,7 +14,7 @@ struct look {
     bool is_whole; /* `items` has more than the node's own. */
 };
 
-/* What a look keeps for later ones. A zeroed struct is ready. */
+/* The facts that a look keeps for later ones. A zeroed struct is ready. */
 struct look_memory {
     char *cluster; /* Owned. */
 };

@@ -5,7 +5,7 @@
 
 #include "base/value.h"
 
-/* Who tells, and when. */
+/* The node that tells, and the moment. */
 struct teller {
     const char *cluster; /* NULL: not known, since the daemon has never answered. */
     const char *node, *url;

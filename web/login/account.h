@@ -1,4 +1,4 @@
-/* What holdfast-web asks its helper holdfast-web-login, and what that answers.
+/* The questions of holdfast-web to its helper holdfast-web-login, and the answers.
  *
  * Each helper takes one question on a stream socket, answers, and ends. Both are plain structs: the
  * two programs come from one build, and the privileged one has nothing to parse. */

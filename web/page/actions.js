@@ -1,4 +1,4 @@
-// What the page can have done, by the method of the daemon: its route, the role that it needs, its
+// The actions of the page, by the method of the daemon: its route, the role that it needs, its
 // words, its options, and the command that does the same.
 import { path } from './api.js';
 import { commandLine } from './parts.js';

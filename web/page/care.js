@@ -36,7 +36,7 @@ function buttons(item) {
     const names = item.names ?? [],
         show = SHOW[item.object ?? ''];
     const calls = (item.actions ?? []).filter(isOffered);
-    // What cannot be taken back is never the button that catches the eye.
+    // An action that is final is never the button that catches the eye.
     const main = item.severity === 'critical' && calls[0] && !actionOf(calls[0]).dangerous;
 
     if (state.atMs !== null)

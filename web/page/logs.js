@@ -1,4 +1,4 @@
-// What a service has written, and goes on writing.
+// The log of a service, followed as it grows.
 import { path, read } from './api.js';
 import { ago } from './clock.js';
 import { openDialog } from './dialog.js';

@@ -12,7 +12,7 @@ import { hasRole, redraw, send, state } from './state.js';
 const TEN_MINUTES_MS = 600000;
 const STORIES_KEPT = 500;
 
-/** What the slider spans. */
+/** The span of the slider. */
 let span = { fromMs: 0, toMs: 0 };
 
 /** Lets the slider reach back to the oldest story that the node has. */

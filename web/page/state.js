@@ -1,4 +1,4 @@
-// What the page knows. Whoever changes it calls redraw(); views only read it.
+// The page's state. Code that changes it calls redraw(); views only read it.
 
 export const state = {
     /** @type {Session|null} Null: nobody is logged in, or the answer has yet to come. */
@@ -17,7 +17,7 @@ export const state = {
     risk: null,
     /** @type {number|null} The moment of the past that is shown; null: the present. */
     atMs: null,
-    /** What is typed into the field that finds groups, in lower case. */
+    /** The text in the field that finds groups, in lower case. */
     query: '',
 };
 

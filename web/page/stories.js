@@ -14,7 +14,7 @@ const PAGE = 20;
 
 /** @type {Story[]} Once "Earlier…" was used: all that is listed, so that no gap opens later. */
 let kept = [];
-/** What stands below the list instead of "Earlier…", or beside it. */
+/** The words below the list instead of "Earlier…", or beside it. */
 let end = { reached: false, text: '' };
 
 /** @type {(newest: Story[]) => Story[]} */

@@ -1,4 +1,4 @@
-// What the three dialogs "why" share: their question, and how they tell a state.
+// Shared by the three dialogs "why": their question, and how they tell a state.
 import { path, read } from './api.js';
 import { ago } from './clock.js';
 import { h } from './dom.js';

@@ -1,4 +1,4 @@
-/* What follows from a row of endpoints.c and the row of its call. */
+/* Facts that follow from a row of endpoints.c and the row of its call. */
 #include "web/rest/endpoint.h"
 
 #include <assert.h>

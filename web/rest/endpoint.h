@@ -14,7 +14,7 @@ enum endpoint_trait {
     ENDPOINT_OPERATES = 1 << 1, /* May answer 202, with an operation. */
     ENDPOINT_TAGGED = 1 << 2,   /* Reads: answers with an ETag. Changes: takes If-Match. */
     ENDPOINT_STREAMS = 1 << 3,  /* Also answers with server-sent events. */
-    ENDPOINT_TOML = 1 << 4,     /* Its body, or without one its answer, may be TOML. */
+    ENDPOINT_TOML = 1 << 4,     /* The body, or without one the answer, may be TOML. */
 };
 
 #define REST_TOML "application/toml"
