@@ -192,7 +192,7 @@ def test_a_gap_stands_for_the_events_that_are_no_longer_kept(cluster):
     cluster.group.create("busy")
     with cluster.follow() as events:
         after, epoch = events.position
-    for i in range(520):
+    for i in range(2056):
         cluster.group.set("busy", properties={"Description": str(i)})
     with cluster.follow(after, epoch) as events:
         gap, event = next(events), next(events)

@@ -358,8 +358,9 @@ def reading_calls(site):
     steps = [{"method": "group.offline", "name": g["name"]} for g in site.call("group.list")]
     special = {"history.get": [{"index": i} for i in range(1, index + 1, 7)],
                "whatif.run": [{"steps": steps}], "events.list": [{"limit": 10000}],
-               "events.follow": [], "operation.get": [{"id": i} for i in range(index)]}
-    rows = re.findall(r'CALL\("([\w.]+)", (?:NONE|READ|FULL|LOCAL), READS,(.*)', table)
+               "events.follow": [], "operation.get": [{"id": i} for i in range(index)],
+               "stories.get": [{"id": s["id"]} for s in site.call("stories.list", limit=500)]}
+    rows = re.findall(r'CALL\("([\w.]+)", (?:NONE|READ|OPERATE|FULL|LOCAL), READS,(.*)', table)
     for method, rest in rows:
         named = [{"name": name} for name in names] if re.search(r"\bNAME\b", rest) else [{}]
         for params in special.get(method, named):
