@@ -15,7 +15,7 @@ from shop import crowd, furnish
 pytestmark = pytest.mark.skipif(not os.environ.get("HOLDFAST_TEST_LONG"),
                                 reason="long: make test-web")
 
-NODES = int(os.environ.get("HOLDFAST_TEST_NODES", 64))
+NODES = int(os.environ.get("HOLDFAST_TEST_NODES", 16))  # Two cores cannot carry 64 daemons.
 GROUPS = int(os.environ.get("HOLDFAST_TEST_GROUPS", 8000))
 ROUNDS = 5
 
