@@ -20,7 +20,7 @@ enum {
     PULSE_TIMEOUT_MS = 3000,
     ANSWER_TIMEOUT_MS = 10000,
     REFRESH_MS = 10000,  /* Answers have durations in their texts, and facts that no event tells. */
-    UNSETTLED_MS = 2000, /* The same without a majority, or for forecasts that are not current. */
+    UNSETTLED_MS = 2000, /* Replaces REFRESH_MS without a majority, or with an old forecast. */
     PAUSE_MS_MIN = 100,  /* Between two answers; a large one gets twice the time that it took. */
     RECONNECT_MS = 500,
 };

@@ -9,8 +9,8 @@
 
 #include "base/memory.h"
 
-/* The other screen, no cursor, no wrapping: a terminal that takes a character for wider than we do
- * then spoils one line, and does not scroll. */
+/* Switch to the alternate screen, hide the cursor, and stop wrapping. A terminal that takes a
+ * character for wider than we do then spoils one line, and does not scroll. */
 #define TAKE_OVER "\033[?1049h\033[?25l\033[?7l"
 #define GIVE_BACK "\033[m\033[?7h\033[?25h\033[?1049l"
 

@@ -60,7 +60,7 @@ uint32_t apply_resource_rename(struct cluster *c, const struct command *cmd, str
     resource_rename(c, r, cmd->rename.new_name);
     changed_resource(c, r);
     for (unsigned i = 0; i < r->dependent_count; i++)
-        changed_resource(c, r->dependents[i]); /* Their expressions have the name. */
+        changed_resource(c, r->dependents[i]); /* A dependent's expression has the name. */
     resource_note(c, r, CAUSE_RENAMED);
     return 0;
 }

@@ -139,7 +139,8 @@ static void judge(const struct cluster *c, const struct suspect *s, struct arena
     if (moves) {
         fated.to = owner->name;
         add_fate(&f->fates[FATE_MOVES], a, fated);
-    } else if (g->rescue_at_ms == 0 && g->ending_ms == 0) { /* Else it waits beyond the horizon. */
+    } else if (g->rescue_at_ms == 0 && g->ending_ms == 0) {
+        /* A group with one of these times only waits beyond the horizon. */
         add_fate(&f->fates[g->priority == 0 ? FATE_UNSTARTED : FATE_STRANDED], a, fated);
     }
 }

@@ -39,7 +39,7 @@ struct round {
     bool taken;      /* The state has been copied, */
     uint64_t digest; /* and had this fingerprint(). */
     struct forecasts made;
-    /* The other thread has these to itself while it works, and `made.of` and `made.arena`. */
+    /* Only the worker thread uses the fields below, `made.of` and `made.arena` while it works. */
     struct state_copy state;
     struct arena tree_arena;
     const struct value *tree;

@@ -55,7 +55,7 @@ struct whatif {
     uint64_t horizon_ms;
     struct held *held;
     const struct value *steps; /* The calls, as they came. Borrows from `held`. */
-    struct bytes *built;       /* Their commands, each encoded by itself. */
+    struct bytes *built;       /* The commands of the steps, each encoded by itself. */
     uint32_t built_count;
     struct state_copy state;
     struct bytes commands; /* The calls as commands: an encoded array, with nil for a wait. */

@@ -64,7 +64,7 @@ static uint32_t read_turn(struct link *link, struct arena *a, struct turn *ret)
     return ret->hold_ms > HOLD_MS_MAX ? ERROR_INVALID_DATA : code;
 }
 
-/* Whoever has full access can write anything into the registry. */
+/* Check an entry: a user with full access can write anything into the registry. */
 static bool is_message(const struct value *v)
 {
     for (uint32_t i = 0; v->type == VALUE_MAP && i < v->len; i++)

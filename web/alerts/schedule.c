@@ -13,7 +13,7 @@ struct concern {
     bool is_present;   /* In the last sight that could tell. */
     bool has_seen;     /* Present at some time since this concern was made. */
     bool is_listed;    /* Among the items of the sight at hand. */
-    uint64_t due_ms;   /* Nothing is told of it before. */
+    uint64_t due_ms;   /* The earliest time for an alert about the item. */
     uint64_t retry_ms; /* The last wait after a failure; 0: none. */
     UT_hash_handle hh;
 };

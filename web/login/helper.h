@@ -6,7 +6,7 @@
 
 #include "web/login/account.h"
 
-/* So many passwords are checked at once, and so many sessions beside them: strangers who try
+/* The limit of checks at once, counted apart for passwords and for sessions: strangers who try
  * passwords cannot keep a session from being checked. */
 enum { HELPERS_MAX = 4 };
 

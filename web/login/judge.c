@@ -42,7 +42,7 @@ static uint32_t assume(struct client *c, const struct visitor *v, struct arena *
     bytes_release(&params);
     if (code == 0 || code == ERROR_NOT_READY)
         return code;
-    /* Whatever else the daemon says is a fault of this node, and no refusal of the visitor. */
+    /* Any other error of the daemon is a fault of this node, and no refusal of the visitor. */
     if (code == ERROR_INVALID_FUNCTION)
         *ret_message = "holdfastd is older than holdfast-web: restart it";
     else if (code == ERROR_ACCESS_DENIED)

@@ -4,7 +4,7 @@
 #include "web/rest/rest.h"
 #include "web/rest/schema.h"
 
-/* What parameters mean, where the name does not say it. `call` NULL: in all calls. */
+/* The meanings of parameters whose names do not say enough. `call` NULL: in all calls. */
 static const struct meaning {
     const char *call, *name;
     const char *type; /* Of schema.h, if it says more than the table of calls; otherwise NULL. */
