@@ -1,6 +1,7 @@
 /* What needs care on the nodes. */
 #include "base/duration.h"
 #include "node/api/attention_private.h"
+#include "node/api/staying.h"
 
 /* Add an item whose text is "node NAME" and then `rest`. */
 static struct attention_item *add(const struct finder *f, enum attention_kind kind,
@@ -157,6 +158,22 @@ static void find_health(const struct finder *f, const struct member_facts *m, co
         add(f, ATTENTION_NODE_AIO, m, arena_printf(f->a, ": %s", m->aio));
 }
 
+/* Name the groups that a failed drain has left on `n`, each with its reason. */
+static const char *groups_left(const struct finder *f, const struct node *n)
+{
+    const struct cluster *c = f->facts->cluster;
+    const char *text = "";
+    unsigned count = 0;
+
+    for (const struct group *g = NULL; (g = cluster_next_group(c, g)) != NULL;)
+        if (g->owner == n->id && count++ < ATTENTION_NAMES_MAX)
+            text = arena_printf(f->a, "%s%s%s stays: %s", text, count == 1 ? "" : ". ", g->name,
+                                staying_after_drain(c, g, f->a));
+    if (count > ATTENTION_NAMES_MAX)
+        return arena_printf(f->a, "%s. So do %u more", text, count - ATTENTION_NAMES_MAX);
+    return count > 0 ? text : "The groups that could not move away have left since";
+}
+
 static void find_pause(const struct finder *f, const struct member_facts *m, const struct node *n)
 {
     struct attention_item *item;
@@ -178,7 +195,7 @@ static void find_pause(const struct finder *f, const struct member_facts *m, con
     }
     if (n->drain == DRAIN_FAILED) {
         item = add(f, ATTENTION_DRAIN_FAILED, m, " could not be drained");
-        item->detail = "Some groups could not move away, and are still there";
+        item->detail = groups_left(f, n);
         item->since_ms = n->drain_why.stamp_ms;
         item->advice = arena_printf(f->a, "`holdfast why %s`", n->name);
     }

@@ -14,6 +14,7 @@
 #include "node/api/handlers.h"
 #include "node/api/private.h"
 #include "node/api/rights.h"
+#include "node/api/staying.h"
 #include "node/relay.h"
 #include "node/replica.h"
 
@@ -66,6 +67,22 @@ static void journal_refusal(const struct submitted *p, const char *why)
         caller_journal(p->api, &c->caller.author, JOURNAL_REFUSAL, p->method->name, why);
 }
 
+/* Clients find the group at the end of the message, so a reason goes before the detail. */
+static void answer_refusal(const struct submitted *p, const struct reply *reply)
+{
+    struct arena a = {0};
+    const char *message = reply->detail[0] != '\0' ? reply->detail : NULL;
+    const char *reason = staying_behind_refusal(replica_cluster(p->api->config.replica), reply, &a);
+
+    /* A step of registry.write has this code for a key that cannot be deleted. */
+    if (reply->code == ERROR_ACCESS_DENIED && strncmp(reply->detail, "step ", 5) != 0)
+        journal_refusal(p, reply->detail);
+    if (reason != NULL)
+        message = arena_printf(&a, "%s: %s", reason, reply->detail);
+    rpc_reply_error(p->request, reply->code, message);
+    arena_release(&a);
+}
+
 static void change_answer(uint32_t code, const struct reply *reply, void *data)
 {
     struct submitted *p = data;
@@ -81,10 +98,7 @@ static void change_answer(uint32_t code, const struct reply *reply, void *data)
         rpc_reply_error(p->request, code,
                         reply != NULL && reply->detail[0] != '\0' ? reply->detail : NULL);
     } else if (!is_success(reply->code)) {
-        /* A step of registry.write has this code for a key that cannot be deleted. */
-        if (reply->code == ERROR_ACCESS_DENIED && strncmp(reply->detail, "step ", 5) != 0)
-            journal_refusal(p, reply->detail);
-        rpc_reply_error(p->request, reply->code, reply->detail[0] != '\0' ? reply->detail : NULL);
+        answer_refusal(p, reply);
     } else {
         msgpack_sink_init(&m, &result);
         sink_map(&m.sink, p->warning != NULL ? 4 : 3);

@@ -5,6 +5,7 @@
 #include "consensus/consensus.h"
 #include "net/tls_own.h"
 #include "node/aio_room.h"
+#include "node/api/staying.h"
 #include "node/api/views_private.h"
 #include "node/config.h"
 #include "node/exposure.h"
@@ -453,7 +454,12 @@ static void view_failures(const struct view *v, const struct group *g, struct si
 void view_why_group(const struct view *v, const struct group *g, const struct resource *r,
                     struct sink *s)
 {
-    why_begin(v, r == NULL ? "group" : "resource", 6, s);
+    struct arena a = {0};
+    const char *left = staying_after_drain(v->cluster, g, &a);
+
+    why_begin(v, r == NULL ? "group" : "resource", 7, s);
+    sink_kv_str(s, "stays", left != NULL ? left : staying_reason(v->cluster, g, &a));
+    arena_release(&a);
     view_authorship(v, "asked", g->asked, s);
     view_failures(v, g, s);
     /* The node that the group had to leave because it was declared down, and why it lost its
@@ -467,6 +473,9 @@ void view_why_group(const struct view *v, const struct group *g, const struct re
     view_group(v, g, true, s);
 }
 
+/* Each reason asks placement about all nodes, and a node may have thousands of groups. */
+enum { STAYS_TOLD_MAX = 200 };
+
 static bool concerns_node(const struct group *g, const struct node *n)
 {
     return g->owner == n->id || g->drained_from == n->id;
@@ -475,7 +484,8 @@ static bool concerns_node(const struct group *g, const struct node *n)
 void view_why_node(const struct view *v, const struct node *n, struct sink *s)
 {
     const struct group *g;
-    uint32_t count = 0;
+    uint32_t count = 0, explained = 0;
+    struct arena a = {0};
 
     why_begin(v, "node", 3, s);
     view_authorship(v, "asked", n->asked, s);
@@ -486,8 +496,11 @@ void view_why_node(const struct view *v, const struct node *n, struct sink *s)
     sink_kv_array(s, "groups", count);
     for (g = cluster_next_group(v->cluster, NULL); g != NULL; g = cluster_next_group(v->cluster, g))
         if (concerns_node(g, n)) {
-            sink_map(s, 7);
+            bool explains = g->owner == n->id && explained++ < STAYS_TOLD_MAX;
+
+            sink_map(s, 8);
             sink_kv_str(s, "name", g->name);
+            sink_kv_str(s, "stays", explains ? staying_after_drain(v->cluster, g, &a) : NULL);
             sink_kv_bool(s, "recovers", view_group_recovers(v, g));
             sink_kv_str(s, "state", group_state_name(g->state));
             sink_kv_str(s, "owner", view_node_name(v, g->owner));
@@ -495,4 +508,5 @@ void view_why_node(const struct view *v, const struct node *n, struct sink *s)
             view_why_group_is(v, "why", g, &g->why, group_state_name(g->state), s);
             view_why_group_is(v, "placed", g, &g->placement.why, NULL, s);
         }
+    arena_release(&a);
 }

@@ -26,6 +26,7 @@
 #include "node/api/private.h"
 #include "node/api/rights.h"
 #include "node/api/state_copy.h"
+#include "node/api/staying.h"
 #include "node/relay.h"
 #include "node/replica.h"
 
@@ -150,16 +151,22 @@ static void on_change(const struct event *e, uint64_t after_ms, void *data)
 
 /* ------------------------------------------------------------------ the answer */
 
-static void write_replies(const struct reply *replies, unsigned count, struct sink *s)
+static void write_replies(const struct cluster *c, const struct reply *replies, unsigned count,
+                          struct sink *s)
 {
+    struct arena a = {0};
+
     sink_kv_array(s, "replies", count);
     for (unsigned i = 0; i < count; i++) {
+        const char *reason = staying_behind_refusal(c, &replies[i], &a);
+
         sink_map(s, 4);
         sink_kv_uint(s, "code", replies[i].code);
         sink_kv_str(s, "name", error_name(replies[i].code));
-        sink_kv_str(s, "message", error_text(replies[i].code));
+        sink_kv_str(s, "message", reason != NULL ? reason : error_text(replies[i].code));
         sink_kv_str(s, "detail", replies[i].detail);
     }
+    arena_release(&a);
 }
 
 /* `b` NULL: a step has created the group. */
@@ -169,8 +176,9 @@ static void write_group(const struct whatif *w, const struct group *g, const str
     const struct cluster *c = w->view.cluster;
     const struct node *was = b != NULL ? cluster_node(c, b->owner) : NULL;
     const struct node *is = cluster_node(c, g->owner);
+    struct arena a = {0};
 
-    sink_map(s, 9);
+    sink_map(s, 10);
     sink_kv_str(s, "name", g->name);
     sink_kv_str(s, "owner_before", was != NULL ? was->name : NULL);
     sink_kv_str(s, "state_before", b != NULL ? group_state_name(b->state) : NULL);
@@ -180,6 +188,8 @@ static void write_group(const struct whatif *w, const struct group *g, const str
     sink_kv_str(s, "persistent", g->persistent_online ? "Online" : "Offline");
     sink_kv_str(s, "cause", cause_name(g->why.cause));
     sink_kv_str(s, "wait", g->operation.queued ? cause_name(g->operation.wait) : NULL);
+    sink_kv_str(s, "stays", staying_after_drain(c, g, &a));
+    arena_release(&a);
 }
 
 static bool is_concerned(const struct whatif *w, const struct group *g)
@@ -222,7 +232,7 @@ static void write_answer(struct whatif *w, const struct rehearsal_result *result
     else
         sink_uint(&m.sink, result->next_ms);
     sink_kv_bool(&m.sink, "quorum", w->quorum);
-    write_replies(replies, count, &m.sink);
+    write_replies(w->view.cluster, replies, count, &m.sink);
     write_groups(w, &m.sink);
     sink_kv_uint(&m.sink, "dropped", w->dropped);
     sink_kv_array(&m.sink, "changes", w->change_count);

@@ -1,6 +1,10 @@
 """If no other node can take a group, the command says of each node why not."""
 
-from harness import Cluster, wait_for
+import contextlib
+
+import pytest
+
+from harness import Cluster, Refused, wait_for
 
 
 def make(c, *properties):
@@ -42,15 +46,36 @@ def test_the_only_node_cannot_be_drained():
         assert "there is no other node" in refused(c, "node", "pause", "n1", "--drain")
 
 
+def check_the_daemons_words_for_a_pinned_group(rpc):
+    reason = "app may run only on n1"
+    with pytest.raises(Refused, match=f"{reason}: no other node can take g"):
+        rpc.call("group.move", name="g")
+    move = rpc.call("whatif.run", steps=[{"method": "group.move", "name": "g"}])
+    assert [(r["code"], r["message"]) for r in move["replies"]] == [(5005, reason)]
+    drain = rpc.call("whatif.run", steps=[{"method": "node.pause", "name": "n1", "drain": True}])
+    assert [(g["name"], g["stays"]) for g in drain["groups"]] == [("g", reason)]
+    assert [rpc.call("why.get", name=name)["stays"] for name in ("g", "h")] == [reason, None]
+
+
+def check_the_daemons_words_after_a_drain(rpc):
+    reason = "n2 is no possible owner of app; n3 has a group that it must not be together with"
+    assert [g["stays"] for g in rpc.call("why.get", name="n1")["groups"]] == [reason]
+    assert [item["detail"] for item in rpc.call("cluster.attention")["items"]
+            if item["kind"] == "drain-failed"] == [f"g stays: {reason}."]
+
+
 def test_a_failed_drain_tells_the_obstacle_of_each_node():
-    with Cluster(3) as c:
+    with Cluster(3) as c, contextlib.closing(c.rpc("n1")) as rpc:
         c.cli("n1", "cluster", "set", "ClusterEnforcedAntiAffinity=1")
         make(c, "AntiAffinityClassNames=apart")
         c.cli("n1", "group", "create", "h", "AntiAffinityClassNames=apart")
         c.cli("n1", "resource", "create", "h/other", "--type", "dummy")
         c.cli("n1", "group", "online", "h", "--node", "n3", "--wait")
+        c.cli("n1", "resource", "owners", "app", "set", "n1")
+        check_the_daemons_words_for_a_pinned_group(rpc)
         c.cli("n1", "resource", "owners", "app", "set", "n1", "n3")
         said = refused(c, "node", "pause", "n1", "--drain", "--wait")
+        check_the_daemons_words_after_a_drain(rpc)
         whys = [c.cli("n1", "why", name).stdout for name in ("n1", "g")]
         for text in (said, *whys):
             assert "n2 is no possible owner of app" in text, text

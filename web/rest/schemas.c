@@ -107,7 +107,7 @@ const struct schema schemas[] = {
      "~changed_index:int?"},
     {"Explanation", "Why a group, resource or node is as it is.",
      "kind:group|resource|node index,now_ms:int copy:Copy node:Node asked:Author? ~group:Group "
-     "~resource:text? ~groups,failures:[map]"},
+     "~resource,stays:text? ~groups,failures:[map]"},
     {"History", "The state at an earlier time.",
      "index,time_ms:int nodes:[Node] groups:[Group] resources:[Resource] events:[Event]"},
     {"Overview", "All that the console shows at first.",
@@ -121,7 +121,7 @@ const struct schema schemas[] = {
     {"Step", "A changing call, with its parameters beside `method`.", "method:text"},
     {"StepReply", "What a step would be answered.", "code:int name,message,detail:text"},
     {"Effect", "What would become of a group.",
-     "name,state,persistent,cause:text owner,owner_before,state_before,wait:text? "
+     "name,state,persistent,cause:text owner,owner_before,state_before,wait,stays:text? "
      "may_still_run:bool"},
     {"RehearsedEvent", "An event that would happen.", "after_ms:int " EVENT_FIELDS},
     {"Rehearsal", "What would happen. Nothing was changed.",

@@ -1,0 +1,19 @@
+#include "groupmgr/exclusions.h"
+
+#include "groupmgr/state/decision.h"
+
+unsigned group_exclusions(const struct cluster *c, const struct group *g,
+                          struct candidate ret[NODES_MAX])
+{
+    const struct group_record *record = group_record(g);
+    const struct question q = {.not_this = record->owner};
+    struct judging j;
+    unsigned count = 0;
+
+    judge_begin(&j, c, record, &q);
+    for (unsigned i = 0; i < c->node_count; i++)
+        if (j.nodes[i].n != record->owner)
+            ret[count++] = (struct candidate){
+                .node = j.nodes[i].n->node.id, .rule = j.nodes[i].rule, .value = j.nodes[i].value};
+    return count;
+}

@@ -1,0 +1,12 @@
+/* Asks placement why a group cannot leave its owner, without a command. Pure. */
+#ifndef HOLDFAST_GROUPMGR_EXCLUSIONS_H
+#define HOLDFAST_GROUPMGR_EXCLUSIONS_H
+
+#include "groupmgr/groupmgr.h"
+
+/* Get, for each node but the owner of `g`, the first rule that keeps it from taking `g` now;
+ * PLACEMENT_CHOSEN if none does. Returns the number of these nodes. */
+unsigned group_exclusions(const struct cluster *c, const struct group *g,
+                          struct candidate ret[NODES_MAX]);
+
+#endif
