@@ -20,6 +20,7 @@ struct tls_session {
     enum tls_side side;
     struct bytes fed; /* From the peer; GnuTLS has taken the first `fed_start` bytes. */
     size_t fed_start;
+    size_t gathered_bytes; /* Taken by GnuTLS since the handshake ended, or it last gave data. */
     struct bytes *wire; /* Borrowed for the present call. */
     bool heard, foreign, shaken;
     const char *why; /* Static; NULL until the session fails. */
@@ -28,11 +29,18 @@ struct tls_session {
     char *subject, *distrust;
 };
 
+/* GnuTLS gathers a message of the handshake, of up to 16 MiB, before it looks at its length. Such a
+ * message may come after the handshake, too. */
 static ssize_t on_pull(gnutls_transport_ptr_t data, void *buffer, size_t size)
 {
     struct tls_session *s = data;
     size_t len = s->fed.len - s->fed_start;
 
+    if (s->gathered_bytes > HANDSHAKE_BYTES_MAX) {
+        s->why = "a message of the handshake has more than 32 KiB";
+        gnutls_transport_set_errno(s->gnutls, ENOBUFS);
+        return -1;
+    }
     if (len == 0) {
         gnutls_transport_set_errno(s->gnutls, EAGAIN);
         return -1;
@@ -41,6 +49,7 @@ static ssize_t on_pull(gnutls_transport_ptr_t data, void *buffer, size_t size)
         len = size;
     memcpy(buffer, s->fed.data + s->fed_start, len);
     s->fed_start += len;
+    s->gathered_bytes += len;
     if (s->fed_start == s->fed.len) {
         bytes_release(&s->fed); /* An idle connection costs no buffer. */
         s->fed_start = 0;
@@ -159,6 +168,7 @@ static enum tls_result session_prove(struct tls_session *s)
     s->peer.distrust = s->distrust;
     tls_chain_release(&s->chain);
     s->shaken = true;
+    s->gathered_bytes = 0;
     return TLS_OK;
 }
 
@@ -193,12 +203,12 @@ static enum tls_result session_read(struct tls_session *s, struct bytes *plain, 
         uint8_t *room = bytes_reserve(plain, PLAIN_ROOM_MIN);
         ssize_t n = gnutls_record_recv(s->gnutls, room, plain->size - plain->len);
 
-        if (n > 0)
+        if (n > 0) {
             plain->len += (size_t)n;
-        else if (n == 0)
-            return TLS_CLOSED;
-        else if (n != GNUTLS_E_AGAIN)
-            return session_fail(s, (int)n);
+            s->gathered_bytes = 0;
+        } else if (n != GNUTLS_E_AGAIN) {
+            return n == 0 ? TLS_CLOSED : session_fail(s, (int)n);
+        }
     }
     return TLS_OK;
 }

@@ -167,6 +167,27 @@ Test(rpc_tls, a_broken_handshake_ends_the_connection)
     close(fd);
 }
 
+Test(rpc_tls, a_huge_hello_is_not_gathered)
+{
+    /* Full records, of which the first announces a ClientHello of 8 MiB. */
+    static const uint8_t record[5 + (16 << 10)] = {0x16, 3, 1, 0x40, 0, 1, 0x80, 0, 0};
+    const struct tls_engine *e;
+    struct bytes wire = BYTES_INIT;
+    struct tls_session *s;
+
+    world_serve_tls(&w, NULL);
+    e = tls_engine_of(w.near_key);
+    s = e->open(w.near_key, TLS_SERVER);
+    e->feed(s, record, sizeof record);
+    cr_assert_eq(e->shake(s, &wire), TLS_MORE);
+    e->feed(s, record, sizeof record);
+    e->feed(s, record, sizeof record);
+    cr_assert_eq(e->shake(s, &wire), TLS_FAILED);
+    cr_assert_not_null(strstr(e->why(s), "32 KiB"));
+    bytes_release(&wire);
+    e->close(s);
+}
+
 /* Shake hands over a raw socket, as a client. */
 static struct tls_session *raw_shake(int fd)
 {
