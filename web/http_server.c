@@ -10,6 +10,7 @@
 #include "web/config.h"
 #include "web/guard.h"
 #include "web/http_private.h"
+#include "web/intake.h"
 #include "web/routes.h"
 #include "web/turns.h"
 
@@ -70,6 +71,7 @@ static void on_connection(void *user, struct MHD_Connection *c, void **context,
         return;
     gnutls_session_t session = info(c, MHD_CONNECTION_INFO_GNUTLS_SESSION)->tls_session;
     certificate_show(s->certificate, session);
+    intake_limit(session);
     if (s->web->config->client_certificates)
         gnutls_certificate_server_set_request(session, GNUTLS_CERT_REQUEST);
 }
@@ -219,6 +221,7 @@ static enum MHD_Result on_request(void *user, struct MHD_Connection *c, const ch
     struct request *r = *context;
 
     (void)version;
+    intake_renew();
     if (r == NULL) {
         *context = r = request_new(speaker, c, path, method);
         on_headers(r, speaker->kind);

@@ -209,6 +209,13 @@ def test_a_request_that_is_trickled_or_never_sent_is_ended(web, held):
     wait_for(trickle)
 
 
+def test_huge_hellos_stay_within_the_memory(web, held):
+    record = b"\x16\x03\x01\x40\x00" + b"\x01\xff\xff\xff".ljust(16 << 10, b"\0")
+    for _ in range(20):
+        with contextlib.suppress(OSError):
+            dial(web, held, tls=False).sendall(record * 1000)  # Of 1,024 that it announces.
+
+
 def test_many_large_bodies_at_once_stay_within_the_memory(web):
     bodies = [b"[" * MIB, b"[" + b"0," * (MIB // 2 - 2) + b"0]",
               b"[" + b'"abcde",' * 131000 + b"x"]
