@@ -157,6 +157,8 @@ int run_plan(struct cli *cli)
     if (!cli_has(cli, OPTION_JSON) && p.plan.step_count > 0 && p.index != 0)
         fprintf(cli->io->out, "to apply it only if nothing has changed: --index %" PRIu64 "\n",
                 p.index);
+    if (!cli_has(cli, OPTION_JSON))
+        plan_print_unmet(cli, &p);
     return p.plan.difference_count > 0 ? CLI_DIFFERS : CLI_DONE;
 }
 
@@ -205,7 +207,7 @@ int run_apply(struct cli *cli)
     int status = make_plan(&c, &p);
     if (status == CLI_DONE && !json) {
         plan_print(cli, &p);
-        fflush(cli->io->out);
+        plan_print_unmet(cli, &p);
         status = p.plan.step_count > 0 ? confirm(cli) : CLI_DONE;
     }
     if (status == CLI_DONE)

@@ -88,6 +88,15 @@ static void print_effects(struct cli *cli, const struct value *effects)
     table_release(&t);
 }
 
+void plan_print_unmet(struct cli *cli, const struct planned *p)
+{
+    struct value unmet = planned_unmet(&cli->arena, p);
+
+    fflush(cli->io->out);
+    for (uint32_t i = 0; i < unmet.len; i++)
+        fprintf(cli->io->err, "! %s\n", text_field(&cli->arena, &unmet.items[i], "text"));
+}
+
 void plan_print(struct cli *cli, const struct planned *p)
 {
     unsigned counts[DIFFERENCE_KEPT + 1] = {0};

@@ -30,6 +30,14 @@ static bool ask(struct remote *r, struct remote_call *call, struct value *ret)
     return true;
 }
 
+bool remote_get(struct remote *r, const char *noun, const char *name, struct arena *a,
+                const struct value **ret)
+{
+    struct remote_call call = reading(r, arena_printf(a, "%s.get", noun), noun, name, false);
+
+    return r->call(r, &call, a, ret);
+}
+
 static bool read_into(struct remote *r, const char *method, struct value *ret)
 {
     struct remote_call call = reading(r, method, NULL, NULL, false);
@@ -71,12 +79,11 @@ static bool read_settings(struct remote *r, struct cluster_answers *all)
 
 static bool read_group(struct remote *r, const char *name, struct cluster_answers *all)
 {
-    struct remote_call call = reading(r, "group.get", "group", name, false);
-    struct value group;
+    const struct value *group;
 
-    if (!ask(r, &call, &group))
+    if (!remote_get(r, "group", name, r->arena, &group))
         return false;
-    tree_append(r->arena, &all->groups, group);
+    tree_append(r->arena, &all->groups, *group);
     return true;
 }
 

@@ -4,6 +4,8 @@
 
 #include "base/clock.h"
 #include "base/error.h"
+#include "base/shell_word.h"
+#include "base/text.h"
 #include "definition/calls.h"
 
 enum { POLL_MS_MIN = 5, POLL_MS_MAX = 250 };
@@ -46,24 +48,34 @@ static bool find_busy(struct remote *r, const struct value *groups, struct arena
     return ok;
 }
 
+/* Sleep for `*pause_ms`, and make the next pause longer. Fails if the time is over. */
+static bool pause_for(struct remote *r, const char *group, const char *cause, const char *remedy,
+                      long *pause_ms)
+{
+    if (r->deadline_ms != 0 && clock_boot_ms() + 2 * (uint64_t)*pause_ms >= r->deadline_ms) {
+        r->refuse(r, planned_object(r->arena, "group", group), ERROR_TIMEOUT, cause, remedy);
+        return false;
+    }
+    nanosleep(&(struct timespec){.tv_nsec = *pause_ms * 1000000}, NULL);
+    if (*pause_ms < POLL_MS_MAX)
+        *pause_ms += *pause_ms / 2;
+    return true;
+}
+
 /* Wait until none of `groups` has an operation under way. */
 static bool await_rest(struct remote *r, const struct value *groups)
 {
-    for (long pause_ms = POLL_MS_MIN;; pause_ms += pause_ms < POLL_MS_MAX ? pause_ms / 2 : 0) {
+    for (long pause_ms = POLL_MS_MIN;;) {
         struct arena a = {0};
         const char *busy;
         bool ok = find_busy(r, groups, &a, &busy);
 
-        if (busy != NULL && r->deadline_ms != 0 &&
-            clock_boot_ms() + 2 * (uint64_t)pause_ms >= r->deadline_ms) {
-            r->refuse(r, planned_object(r->arena, "group", busy), ERROR_TIMEOUT,
-                      "its operation is still under way", "holdfast operation list");
-            ok = false;
-        }
+        if (busy != NULL)
+            ok = pause_for(r, busy, "its operation is still under way", "holdfast operation list",
+                           &pause_ms);
         arena_release(&a);
         if (!ok || busy == NULL)
             return ok;
-        nanosleep(&(struct timespec){.tv_nsec = pause_ms * 1000000}, NULL);
     }
 }
 
@@ -112,6 +124,11 @@ bool step_is_stop(const struct step *step)
            strcmp(step->method, "resource.offline") == 0;
 }
 
+static const char *why_remedy(struct arena *a, const char *name)
+{
+    return arena_printf(a, "holdfast why %s", shell_word(name).text);
+}
+
 /* Fail unless the object that `step` has started or stopped is so now, or is deleted. */
 static bool check_outcome(struct remote *r, const struct step *step)
 {
@@ -119,11 +136,8 @@ static bool check_outcome(struct remote *r, const struct step *step)
     const char *wanted = step_is_start(step) ? "Online" : "Offline";
     const struct value *object;
     struct arena a = {0};
-    struct remote_call call = {
-        .method = arena_printf(&a, "%s.get", step->noun), .params = TREE_MAP, .about = about};
+    bool ok = remote_get(r, step->noun, step->name, &a, &object);
 
-    tree_put(&a, &call.params, "name", tree_text(step->name));
-    bool ok = r->call(r, &call, &a, &object);
     /* A group without resources is always Offline. */
     const struct value *resources = ok ? value_get(object, "resources") : NULL;
     if (ok && !value_is_str(value_get(object, "state"), wanted) &&
@@ -131,7 +145,7 @@ static bool check_outcome(struct remote *r, const struct step *step)
         r->refuse(r, about, ERROR_INVALID_STATE,
                   arena_printf(&a, "all is set, but it is %s and not %s",
                                tree_text_at(object, "state"), wanted),
-                  arena_printf(&a, "holdfast why \"%s\"", step->name));
+                  why_remedy(&a, step->name));
         ok = false;
     }
     arena_release(&a);
@@ -146,10 +160,72 @@ static bool is_deleted(const struct plan *plan, const struct step *step)
     return false;
 }
 
+/* Find the first of `count` goals that `group`, an answer to group.get, does not meet. */
+static const struct goal *find_unmet(const struct goal goals[], unsigned count,
+                                     const struct value *group, const char **ret_state)
+{
+    struct value resources = tree_array_at(group, "resources");
+
+    for (const struct goal *goal = goals; goal < goals + count; goal++) {
+        *ret_state = "gone";
+        for (uint32_t i = 0; i < resources.len; i++)
+            if (name_equal(tree_text_at(&resources.items[i], "name"), goal->name))
+                *ret_state = tree_text_at(&resources.items[i], "state");
+        if ((goal->is_online && strcmp(*ret_state, "Online") != 0) ||
+            (goal->is_offline && strcmp(*ret_state, "Offline") != 0 &&
+             strcmp(*ret_state, "Failed") != 0))
+            return goal;
+    }
+    return NULL;
+}
+
+/* Fail unless the `count` goals of one group are met, once no restart or failover is to come. */
+static bool await_goals(struct remote *r, const struct goal goals[], unsigned count)
+{
+    bool ok = true, waits = true;
+
+    for (long pause_ms = POLL_MS_MIN; ok && waits;) {
+        const struct value *group;
+        struct arena a = {0};
+        const char *state = "";
+
+        ok = remote_get(r, "group", goals->group, &a, &group);
+        const struct goal *unmet = ok ? find_unmet(goals, count, group, &state) : NULL;
+        waits = unmet != NULL && (value_is_true(group, "recovers") || strstr(state, "Pending"));
+        if (waits) {
+            ok = pause_for(r, goals->group, "it is still on its way", why_remedy(&a, goals->group),
+                           &pause_ms);
+        } else if (unmet != NULL) {
+            r->refuse(r, planned_object(&a, "resource", unmet->name), ERROR_INVALID_STATE,
+                      arena_printf(&a, "all is set, but it is %s and not %s", state,
+                                   unmet->is_online ? "Online" : "Offline"),
+                      unmet->shortfall == SHORTFALL_NOT_STARTED ||
+                              unmet->shortfall == SHORTFALL_NOT_STOPPED
+                          ? shortfall_remedy(&a, unmet)
+                          : why_remedy(&a, unmet->name));
+            ok = false;
+        }
+        arena_release(&a);
+    }
+    return ok;
+}
+
+/* Get the groups of the goals and of the operations, as a sorted map. */
+static struct value groups_to_await(struct arena *a, const struct plan *plan)
+{
+    struct value groups = groups_of_turns(a, plan, 1, UINT32_MAX);
+
+    for (unsigned i = 0; i < plan->goal_count; i++)
+        if (plan->goals[i].is_online || plan->goals[i].is_offline)
+            tree_put(a, &groups, plan->goals[i].group, tree_bool(true));
+    tree_sort(&groups);
+    return groups;
+}
+
 bool planned_await(struct remote *r, const struct planned *p)
 {
     const struct plan *plan = &p->plan;
-    struct value groups = groups_of_turns(r->arena, plan, 1, UINT32_MAX);
+    struct value groups = groups_to_await(r->arena, plan);
     bool ok = await_rest(r, &groups);
 
     for (unsigned i = 0; ok && i < plan->step_count; i++) {
@@ -157,6 +233,11 @@ bool planned_await(struct remote *r, const struct planned *p)
 
         if (step_is_start(step) || (step_is_stop(step) && !is_deleted(plan, step)))
             ok = check_outcome(r, step);
+    }
+    for (unsigned first = 0, next = 0; ok && first < plan->goal_count; first = next) {
+        while (next < plan->goal_count && plan->goals[next].group == plan->goals[first].group)
+            next++;
+        ok = await_goals(r, &plan->goals[first], next - first);
     }
     return ok;
 }
@@ -170,7 +251,7 @@ bool planned_apply(struct remote *r, struct planned *p)
         unsigned turn_before = p->steps_done > 0 ? step[-1].turn : 0;
 
         if ((step->turn != turn_before && !await_turn(r, plan, step->turn)) ||
-            !take_step(r, p, step))
+            !condition_holds(r, p, step) || !take_step(r, p, step))
             return false;
     }
     return true;

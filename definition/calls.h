@@ -11,6 +11,10 @@ const char *planned_place(struct arena *a, const struct planned *p, const char *
 /* Read all that definition_plan() needs for `tree`. (answers.c) */
 bool answers_for_plan(struct remote *r, const struct value *tree, struct cluster_answers *ret);
 
+/* Read the object into `a`, with NOUN.get. (answers.c) */
+bool remote_get(struct remote *r, const char *noun, const char *name, struct arena *a,
+                const struct value **ret);
+
 /* Get an index up to which the answers have all changes of settings; 0 below functional level 3. It
  * is that of cluster.get, which is read first. (answers.c) */
 uint64_t answers_index(const struct cluster_answers *answers);
@@ -22,6 +26,11 @@ bool step_is_stop(const struct step *step);
 /* Rehearse the steps, and fill in what comes of them. (rehearsal.c) */
 bool planned_rehearse(struct remote *r, struct planned *p);
 
+/* Correct the goals' shortfalls by the rehearsal, and fill in `unstarted`. (shortfall.c) */
+void shortfalls_settle(struct arena *a, struct planned *p);
+/* Get the command that ends the shortfall of `goal`. (shortfall.c) */
+const char *shortfall_remedy(struct arena *a, const struct goal *goal);
+
 /* -------------------------------------------------------------- condition.c */
 
 /* Note `index`, and the `changed_index` of all that the plan is about. */
@@ -31,6 +40,8 @@ bool conditions_check(struct remote *r, const struct planned *p,
                       const struct cluster_answers *answers);
 /* Get the `expect` of the step that is taken next; 0: none. */
 uint64_t condition_of(const struct planned *p, const struct step *step);
+/* Refuse a start or stop, which takes no `expect`, if others have come in between. */
+bool condition_holds(struct remote *r, const struct planned *p, const struct step *step);
 /* Note that `step` has been taken, as the command `index`. */
 void conditions_follow(struct planned *p, const struct step *step, uint64_t index);
 

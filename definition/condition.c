@@ -9,10 +9,11 @@
 #include "definition/calls.h"
 #include "groupmgr/names.h"
 
-/* The `changed_index` that an object has, if only the steps taken so far have changed it. */
+/* The `changed_index` that an object has, if only the steps taken so far have changed it, and the
+ * highest `wanted_index` that a group may have. */
 struct expectation {
     const char *noun, *name;
-    uint64_t index;
+    uint64_t index, wanted_index;
 };
 
 static int expectation_compare(const void *a, const void *b)
@@ -27,7 +28,8 @@ static int expectation_compare(const void *a, const void *b)
 static struct expectation *find(const struct planned *p, const char *noun, const char *name)
 {
     bool of_cluster = strcmp(noun, "fence") == 0 || strcmp(noun, "network") == 0;
-    struct expectation key = {of_cluster ? "cluster" : noun, of_cluster ? "" : name, 0};
+    struct expectation key = {.noun = of_cluster ? "cluster" : noun,
+                              .name = of_cluster ? "" : name};
 
     return bsearch(&key, p->expectations, p->expectation_count, sizeof key, expectation_compare);
 }
@@ -43,7 +45,8 @@ static void add_all(struct arena *a, struct planned *p, const char *noun, struct
     for (uint32_t i = 0; i < answers.len; i++)
         add(a, p,
             (struct expectation){noun, tree_text_at(&answers.items[i], "name"),
-                                 value_number(&answers.items[i], "changed_index")});
+                                 value_number(&answers.items[i], "changed_index"),
+                                 value_number(&answers.items[i], "wanted_index")});
 }
 
 static bool is_call(const struct step *step, const char *method)
@@ -57,7 +60,7 @@ void conditions_gather(struct arena *a, struct planned *p, const struct cluster_
     if (p->index == 0)
         return;
     add(a, p,
-        (struct expectation){"cluster", "", value_number(&answers->cluster, "changed_index")});
+        (struct expectation){"cluster", "", value_number(&answers->cluster, "changed_index"), 0});
     add_all(a, p, "node", answers->nodes);
     add_all(a, p, "group", answers->groups);
     for (uint32_t i = 0; i < answers->groups.len; i++)
@@ -66,7 +69,7 @@ void conditions_gather(struct arena *a, struct planned *p, const struct cluster_
         const struct step *step = &p->plan.steps[i];
 
         if (is_call(step, "group.create") || is_call(step, "resource.create"))
-            add(a, p, (struct expectation){step->noun, step->name, 0});
+            add(a, p, (struct expectation){step->noun, step->name, 0, 0});
     }
     qsort(p->expectations, p->expectation_count, sizeof *p->expectations, expectation_compare);
 }
@@ -180,17 +183,47 @@ uint64_t condition_of(const struct planned *p, const struct step *step)
     return find(p, step->noun, step->name)->index;
 }
 
+/* A change that comes between this look and the step is not lost: the step sets no setting, and the
+ * group was not yet as the step leaves it. */
+bool condition_holds(struct remote *r, const struct planned *p, const struct step *step)
+{
+    if (p->index == 0 || !step_is_about_state(step))
+        return true;
+    const struct value *object;
+    struct arena a = {0};
+    bool ok = remote_get(r, step->noun, step->name, &a, &object);
+    const char *cause = NULL;
+
+    if (ok && value_number(object, "changed_index") > find(p, step->noun, step->name)->index)
+        cause = "somebody has changed it since the plan was made";
+    else if (ok &&
+             value_number(object, "wanted_index") > find(p, "group", step->group)->wanted_index)
+        cause = "its group has been started or stopped since the plan was made";
+    if (cause != NULL)
+        r->refuse(r, planned_object(&a, step->noun, step->name), ERROR_REVISION_MISMATCH, cause,
+                  "make the plan again, and look at it");
+    arena_release(&a);
+    return ok && cause == NULL;
+}
+
+/* After a recovery this is the wrong epoch, and the next step is rightly refused. */
+static uint64_t in_epoch_of_plan(const struct planned *p, uint64_t index)
+{
+    return p->index >> TOKEN_INDEX_BITS << TOKEN_INDEX_BITS | index;
+}
+
 void planned_note_change(struct planned *p, const char *noun, const char *name, uint64_t index)
 {
     struct expectation *e = p->index != 0 ? find(p, noun, name) : NULL;
 
-    /* After a recovery this is the wrong epoch, and the next step is rightly refused. */
     if (e != NULL)
-        e->index = p->index >> TOKEN_INDEX_BITS << TOKEN_INDEX_BITS | index;
+        e->index = in_epoch_of_plan(p, index);
 }
 
 void conditions_follow(struct planned *p, const struct step *step, uint64_t index)
 {
+    if (p->index != 0 && (step_is_about_state(step) || is_call(step, "group.create")))
+        find(p, "group", step->group)->wanted_index = in_epoch_of_plan(p, index);
     if (step_is_start(step) || step_is_stop(step))
         return;
     planned_note_change(p, step->noun, step->name, index);

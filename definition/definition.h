@@ -60,7 +60,27 @@ struct step {
     unsigned turn;
 };
 
+/* The cause for which a resource is not as the tree says, although no step is about that. */
+enum shortfall {
+    SHORTFALL_NONE,
+    SHORTFALL_NOT_STARTED,   /* It is wanted online already, and has failed or waits. */
+    SHORTFALL_NOT_STOPPED,   /* It is wanted offline already, and runs. */
+    SHORTFALL_NOT_RESTARTED, /* It runs with former properties. */
+};
+
+/* What is to come of a resource that the tree names. */
+struct goal {
+    const char *name, *group; /* Pointers as in struct step. */
+    bool is_online,
+        is_offline;         /* Neither: the tree does not say, or a provider is to be offline. */
+    bool is_of_whole_group; /* All resources of its group are to be online. */
+    const char *state;      /* The state that it has now; NULL: it is new. */
+    enum shortfall shortfall;
+};
+
 struct plan {
+    struct goal *goals; /* Those of a group stand together. */
+    unsigned goal_count;
     struct difference *differences;
     unsigned difference_count;
     struct step *steps; /* In the order in which to take them. */

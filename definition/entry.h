@@ -37,6 +37,7 @@ struct entry {
 
     /* Of a group. */
     struct entries resources;
+    bool start_is_coming;    /* The cluster may be about to start all that is wanted of it. */
     struct entry **in_order; /* The resources, each after those that it needs. */
 
     /* Of a resource. */
@@ -52,6 +53,8 @@ struct entry {
     enum { UNSEEN, ON_THE_WAY, ORDERED } visit; /* For needs.c. */
     bool is_blocked;                            /* A provider is wanted offline. */
     bool runs;
+    const char *present_state; /* As the cluster names it: "Failed". */
+    bool has_pending;          /* It runs with properties that have been changed since. */
     bool is_unstarted; /* The resource has not been started since its creation. */
 };
 

@@ -80,6 +80,8 @@ static void add_resource(struct arena *a, const struct cluster_answers *answers,
     r->needs = tree_text_at(answer, "expression");
     r->state = wanted_in(answer, group->state);
     r->runs = !value_is_str(state, "Offline") && !value_is_str(state, "Failed");
+    r->present_state = tree_text_at(answer, "state");
+    r->has_pending = r->runs && tree_find(answer, "pending_properties").len > 0;
     r->is_unstarted = !r->runs && value_is_str(value_get(answer, "cause"), "created");
     if (possible != NULL) {
         r->owners = TREE_ARRAY;
@@ -127,7 +129,8 @@ static void add_group(struct arena *a, struct definition *d, const struct cluste
     if (!needs_link(a, g, &fault)) /* No cluster has such dependencies: any order will do. */
         for (unsigned i = 0; i < g->resources.count; i++)
             g->in_order[i] = &g->resources.items[i];
-    if (!start_is_coming(answer))
+    g->start_is_coming = start_is_coming(answer);
+    if (!g->start_is_coming)
         count_unstarted_as_offline(g);
 }
 

@@ -48,12 +48,16 @@ bool planned_make(struct remote *r, struct planned *p, bool deletes)
         return false;
     }
     conditions_gather(r->arena, p, &answers);
-    return conditions_check(r, p, &answers) && planned_rehearse(r, p);
+    if (!conditions_check(r, p, &answers) || !planned_rehearse(r, p))
+        return false;
+    shortfalls_settle(r->arena, p);
+    return true;
 }
 
 bool planned_defers(const struct planned *p, const struct difference *d)
 {
-    return d->runs && tree_find_sorted(&p->deferred, d->name).type != VALUE_NIL;
+    return d->group != NULL &&
+           tree_find_sorted(d->runs ? &p->deferred : &p->unstarted, d->name).type != VALUE_NIL;
 }
 
 /* The parameters of steps are left out: they may hold secrets. */
@@ -91,6 +95,7 @@ struct value planned_document(struct arena *a, const struct planned *p, bool app
     tree_put(a, &document, "differences", differences);
     tree_put(a, &document, "steps", steps);
     tree_put(a, &document, "groups", groups);
+    tree_put(a, &document, "unmet", planned_unmet(a, p));
     tree_put(a, &document, "rehearsed", tree_bool(p->is_rehearsed));
     tree_put(a, &document, "applied", tree_bool(applied));
     return document;

@@ -49,6 +49,7 @@ struct planned {
     struct plan plan;
     struct value effects;  /* A sorted map of the groups that change, as whatif.run tells them. */
     struct value deferred; /* A sorted map of the resources whose changes wait for a start. */
+    struct value unstarted; /* A sorted map of the resources with SHORTFALL_NOT_STARTED. */
     bool is_rehearsed;     /* false: not all steps could be rehearsed. */
     unsigned steps_done;
     struct expectation *expectations; /* Private to condition.c. */
@@ -66,19 +67,23 @@ bool planned_read(struct remote *r, struct planned *p, const char *text, size_t 
  * step. Nothing is to be deleted unless `deletes`. */
 bool planned_make(struct remote *r, struct planned *p, bool deletes);
 /* Take the steps. Returns when the last operations have begun. A step is refused if somebody else
- * has changed its object since the plan was made. */
+ * has changed its object since the plan was made; a start or stop also if somebody else has started
+ * or stopped its group. */
 bool planned_apply(struct remote *r, struct planned *p);
 /* Note that the caller itself has changed an object of the plan, by the command `index`, so that
  * this change refuses no step. */
 void planned_note_change(struct planned *p, const char *noun, const char *name, uint64_t index);
 /* Return whether `step` starts or stops something, or sets whether that is wanted online. */
 bool step_is_about_state(const struct step *step);
-/* Wait for the end of the operations. Fails unless all that the steps have started is Online
- * then, and all that they have stopped is Offline. */
+/* Wait for the end of the operations. Fails unless all resources are then online or offline as the
+ * definition says, whether or not a step was about them. */
 bool planned_await(struct remote *r, const struct planned *p);
 
-/* Get {index, differences, steps, groups, rehearsed, applied} of docs/definitions.md. */
+/* Get {index, differences, steps, groups, unmet, rehearsed, applied} of docs/definitions.md. */
 struct value planned_document(struct arena *a, const struct planned *p, bool applied);
+/* Get an array of {kind, name, group, state, text}: the resources that the steps leave short of the
+ * definition. `text` is a sentence with the command that helps. */
+struct value planned_unmet(struct arena *a, const struct planned *p);
 /* Return whether the change `d` is in force only from the resource's next start. */
 bool planned_defers(const struct planned *p, const struct difference *d);
 /* Get "resource db", or "cluster". */

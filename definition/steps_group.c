@@ -175,6 +175,40 @@ static void note_state(const struct group_plan *g, const struct entry *want,
             tree_text(wanted_words[must_start(want, have) ? WANTED_OFFLINE : have->state]), to);
 }
 
+static enum shortfall shortfall_of(const struct group_plan *g, const struct goal *goal,
+                                   const struct entry *want, const struct entry *have)
+{
+    if (have == NULL || must_start(want, have) || must_stop(want, have))
+        return SHORTFALL_NONE;
+    if (goal->is_online && !have->runs && !g->as_a_whole && !g->have->start_is_coming)
+        return SHORTFALL_NOT_STARTED;
+    if (goal->is_offline && name_equal(have->present_state, "Online") && !g->as_a_whole)
+        return SHORTFALL_NOT_STOPPED;
+    return have->has_pending && !goal->is_offline ? SHORTFALL_NOT_RESTARTED : SHORTFALL_NONE;
+}
+
+static void plan_goals(const struct group_plan *g)
+{
+    struct plan *plan = &g->p->plan;
+    bool whole = g->want->state == WANTED_ONLINE;
+
+    for (unsigned i = 0; i < g->want->resources.count; i++)
+        whole &= g->want->resources.items[i].state == WANTED_ONLINE;
+    for (unsigned i = 0; i < g->want->resources.count; i++) {
+        const struct entry *want = g->want->in_order[i], *have = present_resource(g, want);
+        struct goal goal = {.name = want->name,
+                            .group = g->want->name,
+                            .is_online = want->state == WANTED_ONLINE && !want->is_blocked,
+                            .is_offline = want->state == WANTED_OFFLINE,
+                            .is_of_whole_group = whole,
+                            .state = have != NULL ? have->present_state : NULL};
+
+        goal.shortfall = shortfall_of(g, &goal, want, have);
+        plan->goals = tree_grow(g->p->arena, plan->goals, plan->goal_count, sizeof goal);
+        plan->goals[plan->goal_count++] = goal;
+    }
+}
+
 /* -------------------------------------------------------------- resources */
 
 static bool plan_resource(struct group_plan *g, const struct entry *want)
@@ -295,5 +329,6 @@ bool planner_group(struct planner *p, const struct entry *want)
             return false;
     plan_deletions(&g);
     plan_states(&g);
+    plan_goals(&g);
     return true;
 }

@@ -185,7 +185,8 @@ def test_a_plan_tells_differences_and_effects_and_changes_nothing(site):
     assert "~ resource low/l: in force when it is next started\n" in out
     assert re.search(r"\nlow +Online on n1 +Offline on n1", out), out
     assert re.search(r"\nhigh +- +Online on n1", out), out
-    site.apply(second)
+    assert "resource l: all is set, but it is Offline and not Online" in site.run(
+        "apply", "-", "--wait", text=second, status=1)
     assert site.states("high") == {"h": "Online"} and site.states("low") == {"l": "Offline"}
     assert site.run("plan", "-", text=site.run("export")) == ""
 
@@ -300,9 +301,50 @@ def test_apply_goes_on_where_it_was_broken_off(site, tmp_path):
 
 
 def test_waiting_tells_of_a_start_that_fails(site):
-    out = site.run("apply", "-", "--wait", status=1, text="""[group.f]\nstate = "online"
-        resource.f = {type = "dummy", FailOnline = 1, RestartAction = "none"}""")
+    text = """[group.f]\nstate = "online"
+        resource.f = {type = "dummy", FailOnline = 1, RestartAction = "none"}"""
+    out = site.run("apply", "-", "--wait", status=1, text=text)
     assert "group f: all is set, but it is Failed and not Online" in out
+
+    mended = text.replace("FailOnline = 1, ", "")
+    warning = "! resource f/f is Failed, and apply does not start it: `holdfast group online f`\n"
+    out = site.run("plan", "-", status=5, text=mended)
+    assert "~ resource f/f: in force when it is next started\n" in out and warning in out
+    for _ in "with a step", "without one":
+        out = site.run("apply", "-", "--wait", status=1, text=mended)
+        assert warning in out and "resource f: all is set, but it is Failed and not Online" in out
+    site.run("group", "online", "f", "--wait")
+    site.apply(mended)
+
+    slower = mended.replace("}", ", OnlineDelay = 1}")
+    for _ in "with a step", "without one":
+        unmet = json.loads(site.run("apply", "-", "--wait", "--json", text=slower))["unmet"]
+        assert [(u["name"], u["kind"]) for u in unmet] == [("f", "not-restarted")]
+
+
+@pytest.mark.parametrize("meanwhile, words", [
+    ([("group", "online", "--wait"), ("group", "offline", "--wait")], "started or stopped since"),
+    ([("group", "set", "Priority=low")], "somebody has changed it"),
+])
+def test_a_start_does_not_undo_what_others_did_while_apply_asked(site, tmp_path, meanwhile, words):
+    path = tmp_path / "asked.toml"
+    site.apply('group.asked.resource.asked.type = "dummy"')
+    path.write_text('[group.asked]\nstate = "online"\nresource.asked.type = "dummy"')
+    ours, theirs = os.openpty()
+    with open(ours, "r+b", buffering=0) as terminal, subprocess.Popen(
+            [BIN / "holdfast", "--socket", site.cluster.socket("n1"), "apply", path],
+            stdin=theirs, stdout=theirs, stderr=subprocess.PIPE, text=True) as apply:
+        os.close(theirs)
+        try:
+            shown = b""
+            while b"[y/N]" not in shown:
+                shown += terminal.read(4096)
+            for noun, verb, argument in meanwhile:
+                site.run(noun, verb, "asked", argument)
+        finally:
+            terminal.write(b"y\n")
+        assert words in apply.stderr.read() and apply.wait() == 1
+    assert site.states("asked") == {"asked": "Offline"}
 
 
 def test_a_plan_longer_than_one_rehearsal_is_rehearsed_whole(site):

@@ -159,7 +159,7 @@ static bool group_around(struct remote *remote, const char *group, const char *n
 /* Drop what is about other objects: it would undo what somebody has changed since the export. */
 static void keep_only(struct plan *plan, const struct target *t)
 {
-    unsigned steps = 0, differences = 0;
+    unsigned steps = 0, differences = 0, goals = 0;
 
     for (unsigned i = 0; i < plan->step_count; i++)
         if (strcmp(plan->steps[i].noun, t->noun) == 0 && name_equal(plan->steps[i].name, t->name))
@@ -168,6 +168,10 @@ static void keep_only(struct plan *plan, const struct target *t)
         if (strcmp(plan->differences[i].noun, t->noun) == 0 &&
             name_equal(plan->differences[i].name, t->name))
             plan->differences[differences++] = plan->differences[i];
+    for (unsigned i = 0; i < plan->goal_count; i++)
+        if (name_equal(plan->goals[i].name, t->name))
+            plan->goals[goals++] = plan->goals[i];
+    plan->goal_count = goals;
     plan->step_count = steps;
     plan->difference_count = differences;
 }

@@ -20,7 +20,9 @@ const struct schema schemas[] = {
      "at_next_start:bool"},
     {"Made", "What a PUT has done, or with `dry_run` would do.",
      "index:int? changed,rehearsed,applied:bool "
-     "differences:[Difference] steps,groups:[map] warnings:[text]"},
+     "differences:[Difference] steps,groups:[map] unmet:[Unmet] warnings:[text]"},
+    {"Unmet", "A resource that is not as the definition wants it, and that no step brings there.",
+     "name,group,state,text:text kind:not-started|not-stopped|not-restarted"},
     {"Author", "The command of a client that led to something.",
      "name,kind,command:text key,address,node:text? index,stamp_ms:int"},
     {"Why", "The command that led to a state, and the rule.",
@@ -124,9 +126,10 @@ const struct schema schemas[] = {
      "name,state,persistent,cause:text owner,owner_before,state_before,wait,stays:text? "
      "may_still_run:bool"},
     {"RehearsedEvent", "An event that would happen.", "after_ms:int " EVENT_FIELDS},
-    {"Rehearsal", "What would happen. Nothing was changed.",
-     "index,began_ms,horizon_ms,after_ms,dropped:int next_ms:int? quorum:bool "
-     "end:settled|horizon|limit replies:[StepReply] groups:[Effect] changes:[RehearsedEvent]"},
+    {"Rehearsal", "What would happen. Nothing was changed. Without `quorum`, all groups end.",
+     "index,began_ms,horizon_ms,after_ms,dropped:int next_ms:int? quorum:bool ~outdated:bool "
+     "end:settled|horizon|limit|no-quorum replies:[StepReply] groups:[Effect] "
+     "changes:[RehearsedEvent]"},
 
     {"RegistryValue", "A value of the registry.", "type:int ~name:text ~size:int ~data:bytes?"},
     {"RegistryKey", "A key of the registry.",
