@@ -63,6 +63,7 @@ struct whatif {
     uint64_t down;         /* Nodes taken down by the steps: bits in the order of
                             * cluster_next_node(). */
     bool quorum;           /* A majority of the voters would be left. */
+    bool outdated;         /* This node reaches no majority now. */
     struct bytes changes, answer;
     uint32_t change_count, dropped;
     uint32_t code; /* Reason for giving no answer; 0: none. */
@@ -140,6 +141,8 @@ static void on_change(const struct event *e, uint64_t after_ms, void *data)
 {
     struct whatif *w = data;
 
+    if (!w->quorum)
+        return;
     touch_group(w, e);
     if (w->change_count >= CHANGES_MAX || w->changes.len > CHANGES_BYTES_MAX) {
         w->dropped++;
@@ -175,7 +178,7 @@ static void write_group(const struct whatif *w, const struct group *g, const str
 {
     const struct cluster *c = w->view.cluster;
     const struct node *was = b != NULL ? cluster_node(c, b->owner) : NULL;
-    const struct node *is = cluster_node(c, g->owner);
+    const struct node *is = w->quorum ? cluster_node(c, g->owner) : NULL;
     struct arena a = {0};
 
     sink_map(s, 10);
@@ -183,20 +186,22 @@ static void write_group(const struct whatif *w, const struct group *g, const str
     sink_kv_str(s, "owner_before", was != NULL ? was->name : NULL);
     sink_kv_str(s, "state_before", b != NULL ? group_state_name(b->state) : NULL);
     sink_kv_str(s, "owner", is != NULL ? is->name : NULL);
-    sink_kv_str(s, "state", group_state_name(g->state));
+    sink_kv_str(s, "state", group_state_name(w->quorum ? g->state : GROUP_OFFLINE));
     sink_kv_bool(s, "may_still_run", view_group_may_still_run(&w->view, g));
     sink_kv_str(s, "persistent", g->persistent_online ? "Online" : "Offline");
-    sink_kv_str(s, "cause", cause_name(g->why.cause));
-    sink_kv_str(s, "wait", g->operation.queued ? cause_name(g->operation.wait) : NULL);
-    sink_kv_str(s, "stays", staying_after_drain(c, g, &a));
+    sink_kv_str(s, "cause", w->quorum ? cause_name(g->why.cause) : "no-quorum");
+    sink_kv_str(s, "wait", w->quorum && g->operation.queued ? cause_name(g->operation.wait) : NULL);
+    sink_kv_str(s, "stays", w->quorum ? staying_after_drain(c, g, &a) : NULL);
     arena_release(&a);
 }
 
+/* Without a majority, all groups end that run or would have been started. */
 static bool is_concerned(const struct whatif *w, const struct group *g)
 {
     const struct before *b = before_find(w, g->id);
 
-    return b == NULL || b->touched;
+    return b == NULL || b->touched ||
+           (!w->quorum && (b->state != GROUP_OFFLINE || g->state != GROUP_OFFLINE));
 }
 
 static void write_groups(const struct whatif *w, struct sink *s)
@@ -220,18 +225,19 @@ static void write_answer(struct whatif *w, const struct rehearsal_result *result
     struct msgpack_sink m;
 
     msgpack_sink_init(&m, &w->answer);
-    sink_map(&m.sink, 11);
+    sink_map(&m.sink, 12);
     sink_kv_uint(&m.sink, "index", index);
     sink_kv_uint(&m.sink, "began_ms", began_ms);
     sink_kv_uint(&m.sink, "horizon_ms", w->horizon_ms);
-    sink_kv_str(&m.sink, "end", rehearsal_end_name(result->end));
-    sink_kv_uint(&m.sink, "after_ms", result->after_ms);
+    sink_kv_str(&m.sink, "end", w->quorum ? rehearsal_end_name(result->end) : "no-quorum");
+    sink_kv_uint(&m.sink, "after_ms", w->quorum ? result->after_ms : 0);
     sink_str(&m.sink, "next_ms");
-    if (result->next_ms == UINT64_MAX)
+    if (result->next_ms == UINT64_MAX || !w->quorum)
         sink_nil(&m.sink);
     else
         sink_uint(&m.sink, result->next_ms);
     sink_kv_bool(&m.sink, "quorum", w->quorum);
+    sink_kv_bool(&m.sink, "outdated", w->outdated);
     write_replies(w->view.cluster, replies, count, &m.sink);
     write_groups(w, &m.sink);
     sink_kv_uint(&m.sink, "dropped", w->dropped);
@@ -362,6 +368,9 @@ static bool keeps_quorum(const struct whatif *w)
     struct view v = api_view(w->api, replica_cluster(w->api->config.replica));
     unsigned voters, left;
 
+    /* A majority has just answered, even if the state does not have all its nodes as up yet. */
+    if (w->down == 0 && consensus_leader(v.consensus) != 0)
+        return true;
     view_count_voters(&v, w->down, &voters, &left);
     return left > voters / 2;
 }
@@ -496,6 +505,7 @@ static void whatif_begin(uv_work_t *work, int status)
     }
     loop_gap_note(a->config.gap, "copying this process for a rehearsal");
     w->quorum = keeps_quorum(w);
+    w->outdated = consensus_leader(api_view(a, replica_cluster(a->config.replica)).consensus) == 0;
     state_copy_take(&w->state, a->config.replica);
     if (uv_queue_work(a->config.loop, work, play, played) != 0)
         abort(); /* Fails only if it is given no function. */

@@ -90,7 +90,10 @@ def test_what_if_a_node_died_is_what_then_happens():
         assert foreseen["end"] in ("settled", "horizon")
         assert {g["name"] for g in foreseen["groups"]} == set(names[:4])
         assert foreseen["quorum"]
-        assert not c.json("n2", "what-if", "node-down", "n1", "n3")["quorum"]
+        lost = c.json("n2", "what-if", "node-down", "n1", "n3")
+        assert (lost["quorum"], lost["end"], lost["changes"]) == (False, "no-quorum", [])
+        assert {g["name"]: (g["state"], g["owner"]) for g in lost["groups"]} == dict.fromkeys(
+            names, ("Offline", None))
 
         c.script("kill", "n1")
         wait_for(lambda: "n1" not in owners(client, names).values(), 30)
