@@ -65,7 +65,7 @@ def test_groups_give_roles(web, accounts, name, groups, has, statuses):
     if groups:
         accounts.add(name, *groups)
     answer = log_in(web, name)
-    assert answer.json == {"name": name, "role": has, "kind": "password"}
+    assert answer.json == {"name": name, "role": has, "kind": "password", "node": "n1"}
     me = cookie(answer)
     got = [web.get("/api/v1/groups/shop", headers=me),
            web.post("/api/v1/groups/shop/offline", headers=me),

@@ -39,7 +39,7 @@ def test_a_token_has_its_role_on_each_node_until_it_is_revoked(cluster):
     secret = token(cluster, "ci", "--operate")
     for web in webs:
         assert web.get(SESSION, headers=bearer(secret)).json == {
-            "name": "token:ci", "role": "operate", "kind": "token"}
+            "name": "token:ci", "role": "operate", "kind": "token", "node": web.node}
         assert web.post("/api/v1/groups/shop/offline", headers=bearer(secret)).status // 100 == 2
         assert web.delete("/api/v1/groups/shop", headers=bearer(secret)).status == 403
     page = {"Cookie": web.post(SESSION, {"token": secret}).headers["Set-Cookie"].partition(";")[0]}
@@ -55,7 +55,8 @@ def test_a_token_has_its_role_on_each_node_until_it_is_revoked(cluster):
 def test_wrong_tokens_are_throttled_and_never_anonymous(cluster):
     good = token(cluster, "good")
     with Web(cluster, "n1", anonymous="read") as web:
-        assert web.get(SESSION).json == {"name": "anonymous", "role": "read", "kind": "anonymous"}
+        assert web.get(SESSION).json == {
+            "name": "anonymous", "role": "read", "kind": "anonymous", "node": "n1"}
         wrong = ["x", good[:-1], good + "0", good.upper(), "hft_" + "0" * 40, "hft_" + "1" * 40]
         assert [web.get(SESSION, headers=bearer(t)).status for t in wrong] == [401] * 5 + [429]
         assert web.get(SESSION, headers=bearer(good)).json["name"] == "token:good"
@@ -86,7 +87,8 @@ def test_the_key_of_a_login_is_its_user(cluster, tmp_path):
     with Web(cluster, "n1", **SETTINGS) as web:
         assert web.get(SESSION).status == 401 and web.get("/").status == 200
         web.tls.load_cert_chain(folder / "cert.pem", folder / "key.pem")
-        assert web.get(SESSION).json == {"name": "robot", "role": "full", "kind": "certificate"}
+        assert web.get(SESSION).json == {
+            "name": "robot", "role": "full", "kind": "certificate", "node": "n1"}
         assert web.put("/api/v1/groups/by-robot", {}).status // 100 == 2
         change(cluster, "access", "remove", "robot")
         answer = web.get(SESSION)

@@ -166,10 +166,11 @@ static void answer_visitor(struct exchange *x)
     struct json_sink j;
 
     json_sink_init(&j, &body);
-    sink_map(&j.sink, 3);
+    sink_map(&j.sink, 4);
     sink_kv_str(&j.sink, "name", x->visitor.name);
     sink_kv_str(&j.sink, "role", role_name(x->visitor.role));
     sink_kv_str(&j.sink, "kind", visitor_kind_name(x->visitor.kind));
+    sink_kv_str(&j.sink, "node", x->web->config->node);
     bytes_append(&body, "\n", 1);
     http_answer_bytes(x, 200, "application/json", &body);
 }
