@@ -11,47 +11,14 @@ from selenium.webdriver.support.select import Select
 from browser import DESK, DESK_DARK, DIALOG, PHONE, PHONE_DARK, Browser
 from console import WebCluster
 from harness import TOP
-from shop import furnish
+from visitor import Visitor, card
 
 long = pytest.mark.skipif(not os.environ.get("HOLDFAST_TEST_LONG"), reason="long: make test-web")
 
 HTML = '<img src=x onerror="alert(1)">/?#&\''
 
 
-def card(node):
-    return f"[data-node={node}]"
-
-
-class Tour:
-    def __init__(self, cluster, page):
-        self.cluster, self.page = cluster, page
-        self.client = furnish(cluster)
-        page.open(cluster.web("n2"))
-
-    def close_dialogs(self):
-        self.page.check()
-        while count := self.page.count("dialog"):
-            self.page.keys(Keys.ESCAPE)
-            self.page.wait_count("dialog", count - 1)
-
-    def confirm(self, order, *shown, outcome="Done"):
-        """Reads the preview that is open, presses its button, and waits for the outcome."""
-        self.page.wait_text(f"{order}?", *shown, within=DIALOG)
-        self.page.check()
-        self.page.press(order)
-        self.page.wait_text(order, outcome, within="#outcomes")
-        self.page.press("Dismiss", within="#outcomes")
-
-    def see(self, group, node, mark="ok"):
-        self.page.wait_count(f"{card(node)} [data-focus={group}][data-mark={mark}]", 1)
-
-    def open_resource(self, group, resource):
-        self.page.press(group, within="#places")
-        self.page.press(resource)
-        self.page.wait_text(f"in group {group}", within=DIALOG)
-
-    # ------------------------------------------------------------ the steps
-
+class Tour(Visitor):
     def reads_the_answers(self):
         page = self.page
         page.wait_text("All is well", "6 of 6 groups as wanted", "3 of 3 nodes up", "as n2 sees it",
@@ -63,13 +30,25 @@ class Tour:
         page.wait_text("postgres Online on n1 Online on n3", "holdfast what-if node-down n1",
                        within=DIALOG)
         self.close_dialogs()
+        page.press("n1", within="#places")
+        assert "came up" not in page.wait_text("It has a vote", within=DIALOG)
+        page.press("If it fails now…")
+        page.wait_text("If n1 fails now", "web Online on n1 Online on n2", within=DIALOG)
+        page.press("Close")
+        page.press("postgres")
+        page.press("Move…")
+        page.wait_text("If pg-server is slow to stop, Holdfast waits up to 10 s", within=DIALOG)
+        self.close_dialogs()
 
     def moves_a_group_by_keyboard(self):
         page = self.page
         page.keys("/", "mai")
         page.wait_text("1 group found: ✓mail on n2", within="#found")
         assert page.count(".group:not([data-dimmed])") == 1
-        page.keys(Keys.BACKSPACE * 3)
+        page.press("mail", within="#found")
+        page.wait_text("holdfast why mail", within=DIALOG)
+        self.close_dialogs()
+        page.keys("/", Keys.BACKSPACE)
         self.tab_to("files")
         page.keys(Keys.ENTER)
         page.wait_text("Online on n3", within=DIALOG)
@@ -88,17 +67,11 @@ class Tour:
         self.see("files", self.client.group("files")["owner"])
         assert page.focused() == "files"  # The focus has gone along to the other card.
 
-    def tab_to(self, name):
-        def reached():
-            return self.page.focused() == name or self.page.keys(Keys.TAB)
-        self.page.wait(reached, f"the focus on {name}")
-
     def moves_it_back_knowing_how_long_that_takes(self):
         page = self.page
         page.press("files", within="#places")
         page.press("Move…")
-        page.element(f"{DIALOG} [type=checkbox]").click()
-        page.wait_text("holdfast group move files --return-on-error", within=DIALOG)
+        self.tick_all("group move files --return-on-error --ignore-locked")
         page.press("Leave it as it is")
         page.press("Move…")
         Select(page.element(f"{DIALOG} select")).select_by_value("n3")
@@ -116,11 +89,18 @@ class Tour:
         page.wait_text("no template /srv/monthly.tex", within=".log")
         self.close_dialogs()
         page.press("Why?", within="#care")
-        page.wait_text("report-job has failed", "What was done about it", within=DIALOG)
+        page.wait_text("report-job has failed", "The verdict", within=DIALOG)
         self.close_dialogs()
         (self.cluster.dir / "mended").touch()
         page.press("Start it again…", within="#care")
-        self.confirm("Start reports", "The last start failed")
+        page.wait_text("The last start failed", within=DIALOG)
+        page.press("Start reports")
+        page.wait_text("Done: reports is Online", within=".outcome[data-mark=ok]")
+        self.client.change("resource.fail", name="report-job")
+        page.wait_text("Since then: Failed on", within=".outcome[data-mark=critical]")
+        page.press("Dismiss", within="#outcomes")
+        self.client.change("group.online", name="reports")
+        self.client.wait_group("reports", "Online")
         page.press("reports", within="#places")
         page.press("Stop…")
         self.confirm("Stop reports", "yes, it stays away", outcome="Done: reports is Offline")
@@ -136,6 +116,13 @@ class Tour:
             self.open_resource("web", "nginx")
             page.press(label)
             self.confirm(order, command)
+        self.open_resource("postgres", "pg-server")
+        page.press("Stop…")
+        self.tick_all("resource offline pg-server --force --ignore-locked")
+        page.press("Leave it as it is")
+        page.press("Its log")
+        page.wait_text("The log of pg-server", within=DIALOG)
+        self.close_dialogs()
         page.press("postgres", within="#places")
         page.press("Its log")
         lines = page.wait_text("ready to accept connections", within=".log").count("checkpoint")
@@ -158,15 +145,21 @@ class Tour:
 
     def drains_and_resumes_a_node(self):
         page = self.page
-        pinned = self.client.group("files")["resources"][0]["name"]
-        self.client.change("resource.set", name=pinned, possible=["n3"])
-        page.press("Drain…", within=card("n3"))
+        self.client.change("resource.set", name="nfs", possible=["n3"])
+        page.press("n3", within="#places")
+        page.press("Drain for maintenance…")
         page.wait_text("The drain would fail", "files would stay on n3", within=DIALOG)
+        page.wait_text("Cannot move: nfs may run only on n3",
+                       within=f"{DIALOG} tbody tr:first-child")
+        self.tick_all("node pause n3 --drain --remain")
         self.close_dialogs()
-        self.client.change("resource.set", name=pinned, possible=[])
+        self.client.change("resource.set", name="nfs", possible=[])
+        self.client.change("resource.create", name="spare", group="files", type="dummy")
+        self.client.change("resource.offline", name="spare")
         page.press("Drain…", within=card("n3"))
-        self.confirm("Drain n3 for maintenance", "files Online on n3 Online on",
-                     "holdfast node pause n3 --drain", outcome="n3 is drained")
+        self.confirm("Drain n3 for maintenance", "files Partly online on n3 Partly online on",
+                     "yes, for about", "holdfast node pause n3 --drain", outcome="n3 is drained")
+        self.client.change("resource.delete", name="spare")
         page.wait_text("Paused", "It takes no groups", within=card("n3"))
         page.press("mail", within="#places")
         page.press("Move…")
@@ -176,8 +169,11 @@ class Tour:
         self.close_dialogs()
         page.press("n3", within="#places")
         page.press("Resume…")
-        page.element(f"{DIALOG} [type=checkbox]").click()
-        self.confirm("Resume n3", "holdfast node resume n3 --failback now")
+        page.wait_text("Resume n3?", within=DIALOG)
+        self.close_dialogs()
+        page.press("Resume…", within=card("n3"))
+        self.tick_all("node resume n3 --failback now")
+        self.confirm("Resume n3")
         self.see("files", "n3")
 
     def watches_the_owner_die(self):
@@ -191,6 +187,8 @@ class Tour:
         self.close_dialogs()
         page.wait_text("2 of 3 nodes up", "everything stops", within="header")
         page.wait_text("n1 is down", within="#care")
+        page.press("Show ", within="#care")
+        page.press("Show less", within="#care")
         page.press("Drain…", within=card("n3"))
         page.wait_text("Do not reboot or stop n3 now", "This would happen", within=DIALOG)
         self.close_dialogs()
@@ -204,12 +202,23 @@ class Tour:
         page.element(".events summary").click()
         page.wait_text("Up → Down", within=".events")
         page.check()
+        page.press("postgres")
+        page.wait_text("holdfast why postgres", within=DIALOG)
+        page.press("Close")
+        page.press("The page at that moment")
+        page.wait_count(f"{card('n1')}[data-away]", 1)
+        page.press("Back to now", within="#past")
+        page.press("n1 was lost", within="#stories")
         page.press("The page just before")
         page.wait_text("As it was at", within="#past")
         self.see("postgres", "n1")
         assert page.count("#main button") == 0
         page.check()
-        page.press("Back to now", within="#past")
+        page.driver.get(f"{page.driver.current_url}&why=group:postgres")
+        page.wait_text("postgres, as it was at", "Online on n1", within=DIALOG)
+        page.press("As it is now")
+        page.wait_text("It is on n3 because", within=DIALOG)
+        self.close_dialogs()
         self.see("postgres", "n3")
         page.press("As it was…", within="header")
         founded_ms = self.client.ask("stories.list", limit=500)[-1]["stamp_ms"]
@@ -247,15 +256,25 @@ class Tour:
         self.assert_nothing_runs("This page has lost its connection to n2")
         self.cluster.web("n2").start()
         page.wait_text("The daemon of n2 does not answer", within="#verdict")
+        page.driver.refresh()
+        text = page.wait_text("The daemon of n2 does not answer", "The other nodes: n1, n3")
+        assert "What runs where" not in text and "What happened last" not in text
 
     def sees_two_come_back_and_evicts_the_third(self):
-        self.cluster.script("start", "--no-wait", "n3")
-        self.cluster.script("start", "n2")
+        self.cluster.script("start", "--no-wait", "n2")
+        self.page.wait_text("There is no majority", "nothing is lost", "start holdfastd on the",
+                            within="#care")
+        self.cluster.script("start", "n3")
         self.page.wait_text("✓live", "2 of 3 nodes up", within="header")
         self.page.press("Gone for good…", within="#care")
         # The browser has logged each connection that failed while holdfast-web was gone.
         assert all("net::ERR_" in error for error in self.page.errors())
-        self.confirm("Evict n1", "holdfast node evict n1")
+        self.page.wait_text("That leaves 2 nodes, 2 of them up, and no reserve", within=DIALOG)
+        self.page.press("Leave it as it is")
+        self.page.press("n1", within="#places")
+        self.page.press("Evict…")
+        self.tick_all("node evict n1 --force")
+        self.confirm("Evict n1")
         self.page.wait_text("2 of 2 nodes up", within="header")
 
     def assert_nothing_runs(self, verdict):

@@ -1,6 +1,7 @@
 """The page in Chromium: logins and roles, many tabs, many groups, and answers that lack fields."""
 
 import os
+from urllib.parse import quote
 
 import pytest
 from selenium.webdriver.common.keys import Keys
@@ -84,14 +85,20 @@ def test_a_visitor_logs_in_and_gets_the_buttons_of_the_role(cluster, page):
         page.press("Log out", within="header")
         page.wait_text("Password", within="#login")
         page.driver.refresh()
-        page.wait_text("Password", within="#login")
+        page.wait_text("Log in with your account on 127.0.0.1", "Password", within="#login")
+        assert "without a login" not in page.text()
         assert page.count("[data-node]") == 0
         page.keys("nobody-of-this-name", Keys.TAB, "wrong", Keys.ENTER)
         page.wait_text("password", within="#login [role=alert]")
         page.check()
 
-        page.press("Use a token", within="#login")
-        page.keys(token(cluster, "reader", "read"), Keys.ENTER)
+        page.open(web, "#why=group:ci-1")
+        for label in ("Use a token", "Use name and password", "Use a token"):
+            page.press(label, within="#login")
+        page.keys(token(cluster, "reader", "read"))
+        page.press("Log in", within="#login")
+        page.wait_text("holdfast why ci-1", within=DIALOG)
+        page.press("Close")
         page.wait_text("All is well", "may only read", within="header")
         assert buttons_of(page, "erp-0") == "Close"
         cluster.cli("n1", "token", "revoke", "reader")
@@ -100,11 +107,63 @@ def test_a_visitor_logs_in_and_gets_the_buttons_of_the_role(cluster, page):
         page.driver.get("about:blank")
 
 
+def test_the_end_of_a_login_is_told_also_where_anybody_may_act(cluster, page):
+    web = cluster.web("n1")
+    page.open(web, f"#token={token(cluster, 'guest', 'read')}&why=node:n1")
+    page.wait_text("may only read", "Anybody may act here", within="header")
+    page.wait_text("It leads the cluster", within=DIALOG)
+    cluster.cli("n1", "token", "revoke", "guest")
+    page.wait_text("Your session has ended", "Holdfast local", "account on n1", within="#login")
+    page.press("Go on without a login", within="#login")
+    page.press("Close")
+    page.press("Log in", within="header")
+    page.press("Go on without a login", within="#login")
+    page.wait_text("anonymous", "Anybody may act here", within="header")
+    page.check()
+
+
+def test_a_dialog_has_an_address_and_shows_properties_but_no_secret(cluster, page):
+    name, client, web = "a:b &c=+%", Client(cluster), cluster.web("n1")
+    client.change("group.create", name="odd")
+    client.change("resource.create", name=name, group="odd", type="process", properties={
+        "CommandLine": "sleep 77", "Secrets": ["key=hush"], "StopTimeout": 40000,
+        "RestartAction": 0})
+    page.open(web, "#why=group:odd")
+    page.wait_text(f"{name} Offline process", within=DIALOG)
+    page.press(name)
+    assert page.driver.current_url == f"{web.url}/#why=resource:{quote(name, safe=':')}"
+    page.driver.refresh()
+    page.wait_text(f"{name} process", "CommandLine sleep 77", "StopTimeout 40000 ms",
+                   "RestartAction none", "key=********", within=DIALOG)
+    assert "hush" not in page.driver.page_source
+    page.check()
+    page.driver.back()
+    page.wait_text("holdfast why odd", within=DIALOG)
+    page.press("Close")
+    assert page.driver.current_url == f"{web.url}/"
+    client.change("resource.delete", name=name)
+    client.change("group.delete", name="odd")
+    client.close()
+
+
+@pytest.mark.parametrize("here, links", [
+    ("https://a.example.org:7443/", ["https://b.example.org:7443/", None]),
+    ("https://10.0.0.1:7443/", ["https://10.0.0.2:7443/", "https://[fd00::3]:7443/"]),
+    ("https://localhost:8001/", [None, None])])
+def test_other_nodes_get_a_link_only_if_it_can_be_told(cluster, page, here, links):
+    page.open(cluster.web("n1"))
+    hosts = [["a", "10.0.0.1"], ["b", "10.0.0.2"], ["c/d", "[fd00::3]"]]
+    assert page.run("""return import('./peers.js').then(
+        peers => peers.otherPages(...arguments).map(({ url }) => url))""",
+                    {"node": "a", "hosts": hosts}, here) == links
+
+
 def test_tiles_are_reached_by_arrow_keys_and_only_trouble_keeps_its_name(cluster, page):
     page.open(cluster.web("n1"))
     page.wait_count("button.tile", GROUPS)
+    page.wait_text("Drain…", within="[data-node=n1]")
     assert page.count(".tile[tabindex='0']") == 1
-    page.keys("/", Keys.TAB * 2, Keys.ARROW_RIGHT)
+    page.keys("/", Keys.TAB * 3, Keys.ARROW_RIGHT)
     focused = page.focused()
     assert focused == page.run("return document.querySelectorAll('.tile')[1].dataset.focus")
     client = Client(cluster)

@@ -91,7 +91,8 @@ const ACTIONS = {
         means: p => `${p.name} takes no groups until somebody resumes it. It keeps its vote.`,
         options: [{
             flag: 1,
-            text: 'Let groups stay that are locked, or fail on the next node',
+            text: 'Keep a group here if it is locked, or fails on the next node. Otherwise it ' +
+                'moves in spite of its lock, or fails over further',
             words: ['--remain'],
         }],
     },
@@ -107,7 +108,13 @@ const ACTIONS = {
         role: 'full',
         says: p => `Evict ${p.name}`,
         means: p => `${p.name} leaves the cluster for good. To come back, it must join anew.`,
-        options: [{ flag: 1, text: 'By force', words: ['--force'], dangerous: true }],
+        options: [{
+            flag: 1,
+            text: 'By force: also if it still owns groups that do not run. Other nodes get them ' +
+                'at once, without waiting for it to come back',
+            words: ['--force'],
+            dangerous: true,
+        }],
         dangerous: true,
     },
     'fence.node': {

@@ -7,9 +7,9 @@ type Role = 'none'|'read'|'operate'|'full';
 type Kind = 'group'|'node'|'resource';
 type Params = {name: string, flags?: number, node?: string, drain?: boolean, on?: boolean};
 type Call = {method: string, params: Params, label?: string};
-type Session = {name?: string, role: Role, kind?: string};
+type Session = {name?: string, role: Role, kind?: string, node?: string};
 type Author = {name?: string, address?: string, stamp_ms?: number, command?: string};
-type Why = {index: number, stamp_ms: number, cause_text?: string};
+type Why = {index: number, stamp_ms: number, cause?: string, cause_text?: string};
 type Candidate = {node: string, rule: string, text?: string, value?: number, best?: number};
 type Placement = {why?: Why, chosen?: string, candidates?: Candidate[]};
 
@@ -65,6 +65,7 @@ interface GroupBrief {
 interface Story {
     id: number;
     kind?: string;
+    name?: string;
     index: number;
     stamp_ms: number;
     mark?: Mark;
@@ -108,7 +109,8 @@ interface WhyAnswer {
     resource?: string;
     group?: Group;
     node?: ClusterNode;
-    groups?: {name: string, owner?: string, drained_from?: string, placed?: Why}[];
+    groups?: {name: string, state?: string, owner?: string, stays?: string, placed?: Why}[];
+    stays?: string;
     failures?: {resource: string, node?: string, text?: string}[];
 }
 
@@ -148,7 +150,13 @@ interface Resource {
     verdict?: Why;
     restart_at_ms?: number;
     retry_at_ms?: number;
+    possible?: string[];
+    properties?: Record<string, unknown>;
+    pending_properties?: Record<string, unknown>;
 }
+
+type Property = {name: string, default?: string, unit?: string, words?: Record<string, number>};
+type ResourceType = {alias?: string, properties?: Property[], common_properties?: Property[]};
 
 interface ClusterNode {
     name: string;
@@ -160,6 +168,16 @@ interface ClusterNode {
     paused?: boolean;
     drain?: string;
     groups?: number;
+    client_address?: string;
+    leader?: boolean;
+    role?: string;
+    leaving?: boolean;
+    status?: string[];
+    properties?: {AvoidPlacement?: number};
+    departures?: number;
+    departures_left?: number;
+    fencing_why?: Why;
+    exposed?: string;
     trouble?: string;
     version?: string;
     fenceable?: boolean;
@@ -205,4 +223,5 @@ interface RehearsedGroup {
     persistent?: string;
     may_still_run?: boolean;
     wait?: string;
+    stays?: string;
 }

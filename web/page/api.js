@@ -2,6 +2,8 @@
 import { send } from './state.js';
 
 const PATIENCE_MS = 40000;
+const PEEK_MS = 8000;
+const NOT_READY = 21;
 const DAEMON_GONE = 1722;
 
 export class Problem extends Error {
@@ -11,6 +13,7 @@ export class Problem extends Error {
         /** The HTTP status; 0: no answer came. */
         this.status = details.status ?? 0;
         this.daemonGone = details.code === DAEMON_GONE;
+        this.notReady = details.code === NOT_READY;
     }
 }
 
@@ -55,18 +58,20 @@ export async function open(method, target, body, signal) {
     throw problem;
 }
 
-/** @type {(method: string, target: string, body?: object|null, ms?: number) => Promise<any>} */
-export async function request(method, target, body = null, ms = PATIENCE_MS) {
+/** @type {<T>(ms: number, work: (signal: AbortSignal) => Promise<T>) => Promise<T>} */
+function within(ms, work) {
     const patience = new AbortController(),
         timer = setTimeout(() => patience.abort(), ms);
 
-    try {
-        const response = await open(method, target, body, patience.signal);
-        return response.status === 204 ? null : await response.json().catch(unanswered);
-    } finally {
-        clearTimeout(timer);
-    }
+    return work(patience.signal).finally(() => clearTimeout(timer));
 }
+
+/** @type {(method: string, target: string, body?: object|null, ms?: number) => Promise<any>} */
+export const request = (method, target, body = null, ms = PATIENCE_MS) =>
+    within(ms, async signal => {
+        const response = await open(method, target, body, signal);
+        return response.status === 204 ? null : response.json().catch(unanswered);
+    });
 
 /**
  * Reads from the node's own copy, which answers at once and also without a majority.
@@ -74,6 +79,14 @@ export async function request(method, target, body = null, ms = PATIENCE_MS) {
  */
 export const read = (target, ms) =>
     request('GET', `${target}${target.includes('?') ? '&' : '?'}stale=true`, null, ms);
+
+/**
+ * Asks as a stranger would, without the session's cookie; null if there is no such answer.
+ * @type {(url: string) => Promise<any>}
+ */
+export const peek = url => within(PEEK_MS, signal =>
+    fetch(url, { headers: { Prefer: 'status=200' }, credentials: 'omit', signal })
+    .then(response => response.json()).catch(() => null));
 
 /** @type {(ms: number) => Promise<void>} */
 export const sleep = ms => new Promise(resolve => setTimeout(resolve, ms));

@@ -5,20 +5,17 @@ import { ago, lasting } from './clock.js';
 import { h } from './dom.js';
 import { logButton } from './logs.js';
 import { button, counted, ended, mark, prose, sentence } from './parts.js';
+import { knownPeers, otherPages } from './peers.js';
 import { actionButton } from './preview.js';
 import { redraw, state } from './state.js';
+import { SHOW } from './subject.js';
 import { askWhy } from './why.js';
-import { showGroup, tellingResource } from './why_group.js';
-import { showNode } from './why_node.js';
-import { showResource } from './why_resource.js';
+import { tellingResource } from './why_group.js';
 
 /** @typedef {import('./dom.js').View} View */
 
 /** So many items leave room for the nodes on the first screen. */
 const ITEMS_SHOWN = 4;
-
-/** @type {Record<string, (name: string) => void>} */
-const SHOW = { group: showGroup, node: showNode, resource: showResource };
 
 let unfolded = false;
 
@@ -34,7 +31,7 @@ const resourceToRead = group =>
 /** @type {(item: Item) => View} */
 function buttons(item) {
     const names = item.names ?? [],
-        show = SHOW[item.object ?? ''];
+        show = SHOW.get(item.object ?? '');
     const calls = (item.actions ?? []).filter(isOffered);
     // An action that is final is never the button that catches the eye.
     const main = item.severity === 'critical' && calls[0] && !actionOf(calls[0]).dangerous;
@@ -51,6 +48,14 @@ function buttons(item) {
     ];
 }
 
+/** @type {() => View} */
+function peersView() {
+    const others = otherPages(knownPeers(), location.href)
+        .map(({ name, url }, i) => [i > 0 && ', ', url ? h('a', { href: url }, name) : name]);
+
+    return others.length > 0 && h('p', {}, 'The other nodes: ', others, '.');
+}
+
 /** @type {(item: Item) => View} */
 function itemView(item) {
     const { title, text, does } = item;
@@ -61,7 +66,8 @@ function itemView(item) {
         h('div.words', {}, h('h3', {}, title ?? text, h('span.quiet', {}, lasting(item.since_ms))),
             h('p.quiet', {}, title && text !== title && prose(sentence(text)),
                 does && [' Holdfast ', prose(ended(does))]),
-            advice && h('p', {}, h('strong', {}, 'What you can do: '), prose(ended(advice)))),
+            advice && h('p', {}, h('strong', {}, 'What you can do: '), prose(ended(advice))),
+            (item.key === 'silence' || item.kind === 'no-quorum') && peersView()),
         h('div.actions', {}, buttons(item)));
 }
 

@@ -1,5 +1,6 @@
 // Modal dialogs. One may open another; closing that one leads back. A dialog asks its question
 // again whenever the cluster has changed, so what it shows is as live as the page behind it.
+import { addressed, addressWith } from './address.js';
 import { oneAtATime, problemOf } from './api.js';
 import { byId, h, patch, rememberFocus } from './dom.js';
 import { button, note, sentence } from './parts.js';
@@ -10,6 +11,7 @@ import { on, redraw } from './state.js';
 /**
  * @template T
  * @typedef {object} Content
+ * @property {string} [subject] "KIND:NAME", for the address of the page while this is open.
  * @property {(answer: T|null) => View} title
  * @property {() => Promise<T>} load
  * @property {(answer: T) => View} body
@@ -19,7 +21,10 @@ import { on, redraw } from './state.js';
  * @property {string} [leave] The label of the button that closes; it has the focus at first.
  */
 
-/** @type {Map<HTMLDialogElement, {view: () => View, close: () => void}>} The lowest first. */
+/**
+ * The lowest first.
+ * @type {Map<HTMLDialogElement, {view: () => View, drop: () => void, subject?: string}>}
+ */
 const dialogs = new Map();
 let opened = 0;
 
@@ -27,8 +32,22 @@ export function drawDialogs() {
     dialogs.forEach(({ view }, element) => patch(element, view));
 }
 
+/** Makes the address name the topmost subject; the browser's Back leads to the one before. */
+function writeAddress() {
+    const subject = [...dialogs.values()].filter(d => d.subject).at(-1)?.subject ?? null;
+
+    if (subject !== addressed('why'))
+        history.pushState(null, '', addressWith('why', subject));
+}
+
+/** Closes all dialogs, and leaves the address as it is. */
+export function dropDialogs() {
+    [...dialogs.values()].reverse().forEach(({ drop }) => drop());
+}
+
 export function closeDialogs() {
-    [...dialogs.values()].reverse().forEach(({ close }) => close());
+    dropDialogs();
+    writeAddress();
 }
 
 /**
@@ -81,7 +100,7 @@ export function openDialog(content) {
         refresh();
     }
 
-    function close() {
+    function drop() {
         life.abort();
         dialogs.delete(element);
         element.close();
@@ -89,7 +108,14 @@ export function openDialog(content) {
         restoreFocus();
     }
 
-    dialogs.set(element, { view: () => frame(content, answer, failure, id, close), close });
+    function close() {
+        drop();
+        writeAddress();
+    }
+
+    const view = () => frame(content, answer, failure, id, close);
+    dialogs.set(element, { view, drop, subject: content.subject });
+    writeAddress();
     element.setAttribute('aria-labelledby', id);
     element.setAttribute('aria-describedby', `${id}-body`);
     element.addEventListener('close', close, { signal: life.signal });

@@ -2,7 +2,7 @@
 import { byId, h } from './dom.js';
 import { isFound } from './groups.js';
 import { button, counted, mark } from './parts.js';
-import { shown } from './shown.js';
+import { placedGroups, shown } from './shown.js';
 import { redraw, state } from './state.js';
 import { showGroup } from './why_group.js';
 
@@ -12,11 +12,8 @@ const HITS_NAMED = 6;
  * Returns the groups that fit; one of exactly that name comes first.
  * @type {(overview: Overview) => {group: GroupBrief, where: string}[]}
  */
-function hits({ nodes, unplaced }) {
-    const places = [...nodes ?? [], { name: 'no node', groups: unplaced }];
-    const all = places.flatMap(
-        ({ name, groups }) => (groups ?? []).filter(isFound).map(group =>
-            ({ group, where: name })));
+function hits(overview) {
+    const all = placedGroups(overview).filter(({ group }) => isFound(group));
     const exact = all.findIndex(({ group }) => group.name.toLowerCase() === state.query);
 
     return exact > 0 ? [...all.splice(exact, 1), ...all] : all;

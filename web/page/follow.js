@@ -1,9 +1,12 @@
 // Keeps `state` equal to the cluster: fetches the overview when it has changed, and the risk after
 // that, so that rehearsals never hold up the news.
-import { oneAtATime, path, problemOf, read } from './api.js';
+import { oneAtATime, path, peek, problemOf, read } from './api.js';
 import { followChanges } from './changes.js';
 import { presentMs, setClock } from './clock.js';
-import { hasRole, isLive, on, redraw, send, state } from './state.js';
+import { learnPeers } from './peers.js';
+import { isLive, on, redraw, send, state } from './state.js';
+
+/** @typedef {import('./api.js').Problem} Problem */
 
 /** A machine that loses its power breaks no stream: only a question without an answer shows it. */
 const ASK_EVERY_MS = 5000;
@@ -23,14 +26,28 @@ function take(overview) {
     if (state.atMs === null && overview.now_ms && overview.quorum)
         setClock(overview.now_ms);
     Object.assign(state, { overview, link: 'live', trouble: '', heardMs: presentMs() });
+    if (state.atMs === null)
+        learnPeers(overview);
 }
 
-/** @type {(problem: import('./api.js').Problem) => void} */
-function miss(problem) {
+/**
+ * A node that has reached no majority since its start cannot tell who may read, and refuses all.
+ * @type {(problem: Problem) => Promise<typeof state.link>}
+ */
+async function diagnose(problem) {
+    if (problem.status === 0)
+        return 'no-server';
+    if (problem.daemonGone)
+        return 'no-daemon';
+    return problem.notReady && (await peek('health'))?.quorum === false ? 'no-majority' : 'live';
+}
+
+/** @type {(problem: Problem, link: typeof state.link) => void} */
+function miss(problem, link) {
     state.risk = null;
     if (state.atMs !== null)
         state.overview = null; // Another moment's cluster must not pass for this one's.
-    state.link = problem.status === 0 ? 'no-server' : problem.daemonGone ? 'no-daemon' : 'live';
+    state.link = link;
     state.trouble = state.link === 'live' && problem.status !== 401 ? problem.message : '';
 }
 
@@ -41,7 +58,7 @@ const fetchOverview = oneAtATime(async () => {
         return;
     const asked = atMs === null ? read('/overview', PATIENCE_MS) : read(path`/overview?at=${atMs}`);
     const answer = await asked.then(overview => () => take(overview),
-        error => () => miss(problemOf(error)));
+        error => diagnose(problemOf(error)).then(link => () => miss(error, link)));
     if (atMs !== state.atMs || state.login !== null)
         return;
     answer();
@@ -51,7 +68,7 @@ const fetchOverview = oneAtATime(async () => {
 
 /** The past does not change, so only the present is fetched again. */
 function refresh() {
-    if (state.atMs === null && hasRole('read'))
+    if (state.atMs === null)
         fetchOverview();
 }
 

@@ -1,23 +1,37 @@
 // The session: the login form, a link with a token, logging out, and a session that has ended.
-import { problemOf, request, sleep } from './api.js';
-import { closeDialogs } from './dialog.js';
+import { addressed, addressWith } from './address.js';
+import { peek, problemOf, request, sleep } from './api.js';
+import { dropDialogs } from './dialog.js';
 import { h } from './dom.js';
 import { follow } from './follow.js';
 import { forgetOutcomes } from './outcome.js';
-import { button, note, sentence } from './parts.js';
+import { button, mark, note, sentence } from './parts.js';
+import { forgetPeers, knownPeers } from './peers.js';
 import { redraw, send, state } from './state.js';
 
 /** @typedef {import('./dom.js').View} View */
 
 const RETRY_MS = 2000;
+const REFUSED = [401, 403];
 
 let byToken = false;
+
+/** Finds out what a visitor may do without a login. */
+async function learnAnybody() {
+    /** @type {Session|null} */
+    const stranger = state.session?.kind === 'anonymous' ? state.session :
+        await peek('api/v1/session');
+
+    state.anybody = stranger?.kind === 'anonymous' ? stranger.role : 'none';
+    redraw();
+}
 
 /** @type {(message: string) => void} */
 function showForm(message) {
     Object.assign(state, { session: null, overview: null, risk: null, login: message });
-    closeDialogs();
+    dropDialogs();
     forgetOutcomes();
+    learnAnybody();
     follow();
     redraw();
     document.querySelector('input')?.focus();
@@ -32,6 +46,8 @@ function enter(session) {
     Object.assign(state, { session, login: null });
     if (hadForm)
         send('ask');
+    send('entered');
+    learnAnybody();
     follow();
     redraw();
 }
@@ -54,12 +70,12 @@ async function resume() {
 
 /** Logs in with the token of the address, if it has one; otherwise goes on with the session. */
 export async function startSession() {
-    const token = new URLSearchParams(location.hash.slice(1)).get('token');
+    const token = addressed('token');
 
     if (token === null)
         return resume();
     // The token must reach neither the history, nor a bookmark, nor a look over the shoulder.
-    history.replaceState(null, '', location.pathname);
+    history.replaceState(null, '', addressWith('token', null));
     state.login = '';
     return logIn({ token });
 }
@@ -69,7 +85,25 @@ export function sessionEnded() {
         showForm('Your session has ended. Log in again.');
 }
 
+/**
+ * Asks who the visitor is now. Where anybody may look, an ended session is refused nothing: its
+ * requests just count as those of a stranger.
+ */
+export async function checkSession() {
+    const before = state.session;
+    /** @type {Session|null} */
+    const now = before && await request('GET', '/session')
+        .catch(error => REFUSED.includes(problemOf(error).status) ? { role: 'none' } : null);
+
+    if (!now || state.session !== before)
+        return;
+    if (now.role === 'none' || (now.kind === 'anonymous' && before?.kind !== 'anonymous'))
+        return sessionEnded();
+    state.session = now;
+}
+
 async function logOut() {
+    forgetPeers();
     try {
         await request('DELETE', '/session');
         showForm('');
@@ -97,19 +131,25 @@ function switchForm() {
     showForm('');
 }
 
-/** @type {() => View} */
+/**
+ * A stranger is told no name: the form then has the host that the browser has asked for.
+ * @type {() => View}
+ */
 export function loginView() {
+    const { cluster, node = location.hostname } = knownPeers();
     const fields = byToken ? field('Token', 'token', 'password', 'off') : [
         field('Name', 'name', 'text', 'username'),
         field('Password', 'password', 'password', 'current-password'),
     ];
 
-    return h('form.card', { onsubmit: submit, method: 'post' }, h('h1', {}, 'Holdfast'),
-        h('p.quiet', {}, byToken ? 'Log in with a token.' :
-            'Log in with your account on this machine.'),
+    return h('form.card', { onsubmit: submit, method: 'post' },
+        h('h1', {}, 'Holdfast', cluster && h('span.quiet', {}, ` ${cluster}`)),
+        h('p.quiet', {}, byToken ? `Log in to ${node} with a token.` :
+            `Log in with your account on ${node}.`),
         h('div', { role: 'alert' }, state.login && note('warning', state.login)), fields,
         h('button.main', {}, 'Log in'),
-        button(byToken ? 'Use name and password' : 'Use a token', switchForm, 'link'));
+        button(byToken ? 'Use name and password' : 'Use a token', switchForm, 'link'),
+        state.anybody !== 'none' && button('Go on without a login', resume, 'link'));
 }
 
 /**
@@ -120,6 +160,8 @@ export function visitorView() {
     const { session } = state;
 
     return session && [
+        (state.anybody === 'operate' || state.anybody === 'full') &&
+        h('span', { id: 'anybody' }, mark('warning'), 'Anybody may act here, without a login'),
         h('span.quiet.wide', {}, session.name, session.role === 'read' && ' (may only read)'),
         session.kind === 'anonymous' ? button('Log in', () => showForm('')) :
         button('Log out', logOut),

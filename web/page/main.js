@@ -1,17 +1,21 @@
 // Starts the page, and draws its parts whenever the state has changed or a second has passed.
+import { addressed } from './address.js';
 import { careView } from './care.js';
 import { drawDialogs } from './dialog.js';
 import { byId, h, patch, rememberFocus } from './dom.js';
 import { foundView, startFinding } from './find.js';
 import { startFollowing } from './follow.js';
 import { barView, factsView, tabTitle, verdictView } from './header.js';
-import { loginView, sessionEnded, startSession } from './login.js';
+import { checkSession, loginView, sessionEnded, startSession } from './login.js';
 import { outcomesView } from './outcome.js';
 import { pastView, readMoment } from './past.js';
 import { legendView, placesView } from './places.js';
 import { shown } from './shown.js';
 import { on, state } from './state.js';
 import { storiesView } from './stories.js';
+import { readSubject } from './subject.js';
+
+const CHECK_SESSION_MS = 5000;
 
 /** @type {Record<string, (overview: Overview) => import('./dom.js').View>} By element. */
 const VIEWS = {
@@ -35,6 +39,8 @@ function draw() {
     byId('console').hidden = loggedOut;
     byId('login').hidden = !loggedOut;
     patch(byId('login'), loggedOut && loginView);
+    byId('places-section').hidden = !overview.nodes;
+    byId('stories-section').hidden = !overview.stories;
     document.title = tabTitle(overview);
     for (const [id, view] of Object.entries(VIEWS)) {
         // An answer that one part cannot read must not take the other parts with it.
@@ -49,10 +55,16 @@ function draw() {
     restoreFocus();
 }
 
+function readAddress() {
+    readMoment();
+    readSubject();
+}
+
 on('draw', draw);
 on('refused', sessionEnded);
-addEventListener('hashchange', () => location.hash.includes('token=') ? startSession() :
-    readMoment());
+on('entered', readSubject);
+addEventListener('hashchange', () => addressed('token') === null ? readAddress() : startSession());
+setInterval(checkSession, CHECK_SESSION_MS);
 setInterval(() => document.hidden || draw(), 1000);
 startFollowing();
 startFinding();

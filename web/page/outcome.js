@@ -4,10 +4,11 @@ import { path, problemOf, request, sleep } from './api.js';
 import { timeOfDay } from './clock.js';
 import { h } from './dom.js';
 import { button, counted, ended, mark } from './parts.js';
+import { shownGroup } from './shown.js';
 import { redraw } from './state.js';
 
 /**
- * @typedef {{mark: Mark, text: string}} Progress
+ * @typedef {{mark: Mark, text: string, group?: string, doneMs?: number}} Progress
  * @typedef {Progress & {id: number, title: string, warning?: string}} Outcome
  */
 
@@ -27,7 +28,7 @@ async function operationProgress(id) {
     if (!op.ended)
         return { mark: 'busy', text: op.queued ? `It waits: ${op.wait_text}` : 'Under way…' };
     if (op.outcome === 'done')
-        return { mark: 'ok', text: `Done: ${where}, as of ${timeOfDay(op.ended_ms ?? 0)}` };
+        return { mark: 'ok', text: `Done: ${where}`, group: op.group, doneMs: op.ended_ms };
     if (op.outcome === 'failed')
         return { mark: 'critical', text: `It has failed: ${ended(op.end_text)} ${where}` };
     return { mark: 'warning', text: `It was ${op.outcome}: ${ended(op.end_text)} ${where}` };
@@ -69,9 +70,26 @@ async function progress({ method, params }, { code, index }) {
     return { mark: 'ok', text: 'Done' };
 }
 
-/** @type {(outcome: Outcome) => void} */
-function dismiss(outcome) {
-    outcomes.delete(outcome);
+/**
+ * Good news of a group lasts only until the group changes again.
+ * @type {(outcome: Outcome) => Outcome}
+ */
+function current(outcome) {
+    const { doneMs } = outcome, now = doneMs && shownGroup(outcome.group);
+
+    if (!now || (now.group.mark !== 'unknown' && (now.group.since_ms ?? 0) <= doneMs))
+        return outcome;
+    const { word, mark: shape } = now.group;
+    return {
+        ...outcome,
+        mark: shape === 'critical' || shape === 'warning' ? shape : 'notice',
+        text: `That was done at ${timeOfDay(doneMs)}. Since then: ${word} on ${now.where}`,
+    };
+}
+
+/** @type {(id: number) => void} */
+function dismiss(id) {
+    outcomes.forEach(outcome => outcome.id === id && outcomes.delete(outcome));
     redraw();
 }
 
@@ -109,9 +127,9 @@ export async function carryOut(call) {
 export const forgetOutcomes = () => outcomes.clear();
 
 /** @type {() => import('./dom.js').View} */
-export const outcomesView = () => [...outcomes].map(
+export const outcomesView = () => [...outcomes].map(current).map(
     outcome => h('div.card.outcome', { 'key': outcome.id, 'data-mark': outcome.mark },
         mark(outcome.mark),
         h('div', {}, h('strong', {}, outcome.title), h('p', {}, ended(outcome.text)),
             outcome.warning && h('p', {}, `Mind: ${ended(outcome.warning)}`)),
-        button('Dismiss', () => dismiss(outcome), 'link')));
+        button('Dismiss', () => dismiss(outcome.id), 'link')));

@@ -36,6 +36,16 @@ export const button = (label, onclick, look = '', props = {}) =>
 export const counted = (count, noun) =>
     `${count.toLocaleString('en')} ${noun}${count === 1 ? '' : 's'}`;
 
+/** @type {Record<string, string>} */
+const STATE_WORDS = {
+    PartialOnline: 'Partly online',
+    OnlinePending: 'Starting',
+    OfflinePending: 'Stopping',
+};
+
+/** @type {(state?: string) => string} */
+export const stateText = (state = '') => STATE_WORDS[state] ?? state;
+
 /** @type {(text?: string) => string} */
 export const ended = text => text ? text.replace(/([^.!?…])$/, '$1.') : '';
 
@@ -86,7 +96,9 @@ export function candidateTable(candidates) {
         c.node,
         [
             c.rule === 'chosen' ? h('strong', {}, c.text) : c.text,
-            c.value !== c.best && h('span.quiet', {}, ` (${c.value} against ${c.best})`),
+            // The numbers of a preference are places in a list, and say no more than the text.
+            c.value !== c.best && c.rule !== 'less-preferred' &&
+            h('span.quiet', {}, ` (${c.value} against ${c.best})`),
         ],
     ];
     return table(['Node', 'At that time'], (candidates ?? []).map(row));

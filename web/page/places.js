@@ -30,7 +30,7 @@ function summary(node) {
 /** @type {(node: NodeBrief) => string} */
 function emptyText(node) {
     if (node.witness)
-        return 'It votes, and runs no groups.';
+        return 'A witness runs no groups.';
     return node.paused ? 'It takes no groups until it is resumed.' : 'No group is here.';
 }
 
@@ -51,7 +51,7 @@ function nodeCard(node, asTiles) {
 
     return h('li.card.node', { 'key': name, 'data-node': name, 'data-away': isAway(node) },
         h('div.head', {}, mark(node.mark), h('h3', {}, title), h('span.word', {}, summary(node)),
-            !asTiles && !node.witness && !isAway(node) &&
+            !node.witness && !isAway(node) &&
             maintenanceButton(name, !!node.paused, 'Drain', 'link')),
         h('div.holds', {}, groups?.length ? groupsView(groups, `on ${name}`, asTiles) :
             h('p.quiet', {}, emptyText(node))),

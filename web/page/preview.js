@@ -1,10 +1,11 @@
 // Every button that changes something leads here: the dialog shows the dry run first, and only its
 // own button makes the call. Options begin switched off each time.
 import { actionOf, commandOf, isOffered, requestOf } from './actions.js';
+import { askCaution, rebootWarning } from './cautions.js';
 import { closeDialogs, openDialog } from './dialog.js';
 import { h } from './dom.js';
 import { carryOut } from './outcome.js';
-import { button, note } from './parts.js';
+import { button } from './parts.js';
 import { forecastView, refusalOf, rehearser } from './rehearsal.js';
 import { state } from './state.js';
 
@@ -43,23 +44,6 @@ function optionsView(call, changed) {
     });
 }
 
-/**
- * A drain is harmless, but the reboot that follows it may not be.
- * @type {(name: string) => View}
- */
-const rebootWarning = name => state.risk?.nodes?.some(n => n.name === name && n.stops_all) &&
-    note('warning', h('strong', {}, `Do not reboot or stop ${name} now: `),
-        'the majority needs its vote, and everything would stop.');
-
-/** @type {(name: string, rehearsal: Rehearsal) => View} */
-function stuckWarning(name, { groups }) {
-    const stuck = (groups ?? []).filter(g => g.owner === name && g.state !== 'Offline');
-
-    return stuck.length > 0 && note('warning', h('strong', {}, 'The drain would fail: '),
-        stuck[0].name, stuck.length > 1 && ` and ${stuck.length - 1} more`,
-        ` would stay on ${name}.`);
-}
-
 /** @type {(offered: Call) => void} */
 function showPreview(offered) {
     const call = { method: offered.method, params: { ...offered.params } },
@@ -67,6 +51,13 @@ function showPreview(offered) {
     const { says, means, dangerous, options } = actionOf(call), rehearse = rehearser(true);
     const isDangerous = () =>
         dangerous || options?.some(option => option.dangerous && (params.flags ?? 0) & option.flag);
+
+    async function load() {
+        const { target, body } = requestOf(call);
+        const [forecast, caution] =
+        await Promise.all([rehearse(`${target}?dry_run=true`, body), askCaution(call)]);
+        return { ...forecast, caution };
+    }
 
     function confirm() {
         closeDialogs();
@@ -79,7 +70,7 @@ function showPreview(offered) {
 
     const dialog = openDialog({
         title: () => `${says(params)}?`,
-        load: () => rehearse(`${requestOf(call).target}?dry_run=true`, requestOf(call).body),
+        load,
         top: () => [
             means && h('p', {}, means(params)),
             call.method === 'node.pause' && rebootWarning(params.name),
@@ -87,8 +78,8 @@ function showPreview(offered) {
             optionsView(call, reload),
         ],
         body: forecast => [
-            params.drain && stuckWarning(params.name, forecast),
-            forecastView(forecast),
+            forecastView(forecast, params.drain ? params.name : undefined),
+            !refusalOf(forecast) && forecast.caution,
         ],
         buttons: forecast => button(says(params), confirm, isDangerous() ? 'danger' : 'main', {
             key: 'confirm',

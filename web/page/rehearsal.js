@@ -4,7 +4,7 @@ import { path, problemOf, read, request } from './api.js';
 import { duration } from './clock.js';
 import { openDialog } from './dialog.js';
 import { h } from './dom.js';
-import { commandLine, cutTable, ended, mark, note } from './parts.js';
+import { commandLine, cutTable, ended, mark, note, stateText } from './parts.js';
 
 /**
  * @typedef {import('./dom.js').View} View
@@ -62,41 +62,74 @@ export function refusalOf({ replies }) {
 /** @type {(group: RehearsedGroup) => boolean} */
 const runsNow = group => group.state_before === 'Online' || group.state_before === 'PartialOnline';
 
-/** @type {(group: RehearsedGroup) => boolean} */
-const isStranded = group => group.persistent === 'Online' && group.state !== 'Online';
+/**
+ * A group that ran in part, and does so again, is not stranded.
+ * @type {(group: RehearsedGroup) => boolean}
+ */
+const isStranded = ({ persistent, state, state_before: before }) => persistent === 'Online' &&
+    state !== 'Online' && !(state === 'PartialOnline' && before === state);
+
+/** @type {(group: RehearsedGroup, drained?: string) => boolean} */
+const isStuck = (group, drained) =>
+    !!drained && group.owner === drained && group.state !== 'Offline';
 
 /** @type {(group: RehearsedGroup, forecast: Forecast, stopped: Set<unknown>) => View} */
 function interruption(group, { awayMs }, stopped) {
-    const lastMs = awayMs.get(group.name);
+    const lastMs = awayMs.get(group.name),
+        stays = group.owner === group.owner_before;
 
-    if (!runsNow(group) || (group.owner === group.owner_before && !stopped.has(group.name)))
+    if (!runsNow(group) || (stays && !stopped.has(group.name)))
         return 'no';
-    if (group.state !== 'Online')
-        return h('strong', {}, group.state === 'PartialOnline' ? 'in part' : 'yes, it stays away');
+    if (group.state !== 'Online' && group.state !== 'PartialOnline')
+        return h('strong', {}, 'yes, it stays away');
+    if (group.state === 'PartialOnline' && stays)
+        return h('strong', {}, 'in part');
     return lastMs ? `yes, for about ${duration(lastMs)}` : 'yes, while it starts again';
 }
 
-/** @type {(forecast: Forecast) => View} */
-function groupTable(forecast) {
+/** @type {(group: RehearsedGroup, drained?: string) => View} */
+function thenView(group, drained) {
+    if (isStuck(group, drained))
+        return [mark('warning'), h('strong', {}, 'Cannot move'), group.stays && `: ${group.stays}`];
+    return [
+        isStranded(group) && mark('warning'),
+        stateText(group.state),
+        group.owner && ` on ${group.owner}`,
+        group.wait && h('span.quiet', {}, ` (waits: ${group.wait})`),
+    ];
+}
+
+/** @type {(forecast: Forecast, drained?: string) => View} */
+function groupTable(forecast, drained) {
     const stops = forecast.changes?.filter(e => e.object === 'resource' && e.from === 'Online');
     const stopped = new Set(stops?.map(event => event.group));
-    const groups = [...forecast.groups ?? []].sort((a, b) => +isStranded(b) - +isStranded(a));
+    /** @type {(group: RehearsedGroup) => number} */
+    const gravity = group => isStuck(group, drained) ? 2 : +isStranded(group);
+    const groups = [...forecast.groups ?? []].sort((a, b) => gravity(b) - gravity(a));
 
     return cutTable(['Group', 'Now', 'Then', 'Interrupted'], groups, group => [
         group.name,
-        [group.state_before, group.owner_before && ` on ${group.owner_before}`],
-        [
-            isStranded(group) && mark('warning'),
-            group.state,
-            group.owner && ` on ${group.owner}`,
-            group.wait && h('span.quiet', {}, ` (waits: ${group.wait})`),
-        ],
+        [stateText(group.state_before), group.owner_before && ` on ${group.owner_before}`],
+        thenView(group, drained),
         interruption(group, forecast, stopped),
     ]);
 }
 
-/** @type {(forecast: Forecast) => View} */
-export function forecastView(forecast) {
+/** @type {(groups: RehearsedGroup[], drained: string) => View} */
+function stuckWarning(groups, drained) {
+    const stuck = groups.filter(group => isStuck(group, drained));
+
+    return stuck.length > 0 && note('warning', h('strong', {}, 'The drain would fail: '),
+        stuck[0].name, stuck.length > 1 && ` and ${stuck.length - 1} more`,
+        ` would stay on ${drained}.`);
+}
+
+/**
+ * @param {Forecast} forecast
+ * @param {string} [drained] The node that all groups are to leave.
+ * @returns {View}
+ */
+export function forecastView(forecast, drained) {
     const refusal = refusalOf(forecast),
         groups = forecast.groups ?? [];
     const queued = forecast.replies?.find(({ code }) => code === QUEUED);
@@ -109,9 +142,10 @@ export function forecastView(forecast) {
             'Each node ends its services, and nothing starts before a majority is back.');
     }
     return [
+        drained && stuckWarning(groups, drained),
         h('h3', {}, 'This would happen'),
         queued && note('busy', `It would wait for its turn. ${ended(queued.detail)}`),
-        groupTable(forecast),
+        groupTable(forecast, drained),
         h('p.quiet', {}, groups.length > 0 ? 'Every other group stays as it is.' :
             'No group starts, stops or moves.'),
         groups.some(group => group.state_before === 'Failed' && group.state === 'Online') &&

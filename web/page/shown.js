@@ -1,5 +1,6 @@
 // The overview as the page may show it. When its node falls silent, the last answer is no longer
 // true: then no group or node keeps its mark, and the page says what is wrong instead.
+import { knownPeers } from './peers.js';
 import { state } from './state.js';
 
 /** @type {WeakMap<Overview, Pick<Overview, 'nodes'|'unplaced'>>} */
@@ -21,6 +22,17 @@ function silence(node) {
     const item = { key: 'silence', severity: 'critical', since_ms: state.heardMs };
     const elsewhere = 'open this page on another node to see the cluster';
 
+    if (state.link === 'no-majority') {
+        return {
+            ...item,
+            title: 'There is no majority',
+            text: `${node} has started, and waits for enough of the other nodes. Its data is ` +
+                'kept, and nothing is lost. No service runs here until then.',
+            advice: 'start holdfastd on the others; if it runs there, mend the network between ' +
+                'the nodes; only if too many are gone for good, see `holdfast cluster recover ' +
+                `--help\`. Root on ${node} can look with \`holdfast watch\``,
+        };
+    }
     if (state.link === 'no-daemon') {
         return {
             ...item,
@@ -56,10 +68,11 @@ export function shown() {
                 ({ ...doubt(node), leader: false, groups: doubtGroups(node.groups) }));
         doubted.set(last, { nodes, unplaced: doubtGroups(last.unplaced) });
     }
-    const item = silence(last.node ?? 'this node');
+    const node = state.session?.node ?? last.node ?? knownPeers().node;
+    const item = silence(node ?? location.host);
     return {
         ...doubted.get(last),
-        name: last.name,
+        name: last.name ?? knownPeers().cluster,
         node: last.node,
         stories: last.stories,
         verdict: { mark: 'critical', text: item.title },
@@ -67,12 +80,15 @@ export function shown() {
     };
 }
 
-/**
- * Returns the mark that the page gives a group, so that a dialog agrees with it.
- * @type {(name: string) => GroupBrief|undefined}
- */
-export function shownGroup(name) {
-    const { nodes, unplaced } = shown();
-    const all = [...(nodes ?? []).flatMap(node => node.groups ?? []), ...unplaced ?? []];
-    return all.find(group => group.name === name);
+/** @type {(overview: Overview) => {group: GroupBrief, where: string}[]} */
+export function placedGroups({ nodes, unplaced }) {
+    const places = [...nodes ?? [], { name: 'no node', groups: unplaced }];
+    return places.flatMap(
+        ({ name, groups }) => groups?.map(group => ({ group, where: name })) ?? []);
 }
+
+/**
+ * Returns a group as the page shows it, so that a dialog or a note agrees with that.
+ * @type {(name?: string) => {group: GroupBrief, where: string}|undefined}
+ */
+export const shownGroup = name => placedGroups(shown()).find(({ group }) => group.name === name);

@@ -5,7 +5,9 @@ export const state = {
     session: null,
     /** @type {string|null} While the login form is shown: what it has to tell, or "". */
     login: null,
-    /** @type {'connecting'|'live'|'no-daemon'|'no-server'} */
+    /** @type {Role} The role of a visitor who has not logged in. */
+    anybody: 'none',
+    /** @type {'connecting'|'live'|'no-majority'|'no-daemon'|'no-server'} */
     link: 'connecting',
     /** @type {Overview|null} The last answer; see shown.js for what is made of it. */
     overview: null,
@@ -32,8 +34,9 @@ export const hasRole = role => ROLES.indexOf(state.session?.role ?? 'none') >= R
 
 /**
  * Signals between the parts of the page. "draw": the state has changed; "ask": fetch the overview
- * anew; "changed": the cluster has changed; "refused": the session is not valid.
- * @typedef {'draw'|'ask'|'changed'|'refused'} Signal
+ * anew; "changed": the cluster has changed; "refused": the session is not valid; "entered": a
+ * session has begun.
+ * @typedef {'draw'|'ask'|'changed'|'refused'|'entered'} Signal
  */
 const signals = new EventTarget();
 

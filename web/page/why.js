@@ -2,12 +2,31 @@
 import { path, read } from './api.js';
 import { ago } from './clock.js';
 import { h } from './dom.js';
-import { author, note } from './parts.js';
+import { author, ended, note, prose, sentence, stateText } from './parts.js';
+import { learnTypes } from './types.js';
 
 /** @typedef {import('./dom.js').View} View */
 
 /** @type {(kind: Kind, name: string) => Promise<WhyAnswer>} */
 export const askWhy = (kind, name) => read(path`/why/${kind}/${name}`);
+
+/** @type {(kind: Kind, name: string) => Promise<WhyAnswer>} */
+export async function askWhyWithTypes(kind, name) {
+    const answer = await askWhy(kind, name);
+
+    await learnTypes(answer.group?.resources);
+    return answer;
+}
+
+/**
+ * The items of care that name an object, each with its remedy.
+ * @type {(overview: Overview, fits: (item: Item) => boolean, name: string) => View}
+ */
+export const itemNotes = ({ attention }, fits, name) => (attention ?? [])
+    .filter(item => fits(item) && item.names?.includes(name))
+    .map(({ severity, title, text, advice }) => note(severity === 'notice' ? 'notice' : 'warning',
+        h('strong', {}, ended(title)), ' ', prose(sentence(text)),
+        advice && [' What you can do: ', prose(ended(advice))]));
 
 /** @type {(answer: WhyAnswer) => boolean} */
 export const isOld = answer => answer.copy?.quorum === false;
@@ -16,7 +35,8 @@ export const isOld = answer => answer.copy?.quorum === false;
  * Without a majority a state is only the last one that was known.
  * @type {(answer: WhyAnswer, state?: string) => string}
  */
-export const stateWord = (answer, state = 'not known') => isOld(answer) ? `was ${state}` : state;
+export const stateWord = (answer, state = 'not known') =>
+    `${isOld(answer) ? 'was ' : ''}${stateText(state)}`;
 
 /** @type {(answer: WhyAnswer) => View} */
 export const oldNote = answer => isOld(answer) &&

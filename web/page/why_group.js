@@ -12,10 +12,12 @@ import {
     ended,
     mark,
     note,
+    stateText,
 } from './parts.js';
 import { actionButton } from './preview.js';
 import { shownGroup } from './shown.js';
-import { askedView, askWhy, isOld, oldNote, stateWord } from './why.js';
+import { typeName } from './types.js';
+import { askedView, askWhyWithTypes, isOld, oldNote, stateWord } from './why.js';
 import { failureView, resourceMark, showResource } from './why_resource.js';
 
 /** @typedef {import('./dom.js').View} View */
@@ -49,7 +51,7 @@ function resourcesView(answer, resources) {
     const row = r => [
         [resourceMark(answer, r), button(r.name, () => showResource(r.name), 'link')],
         [stateWord(answer, r.state), r.maintenance && ', in maintenance', r.locked && ', locked'],
-        r.type,
+        typeName(r),
         r.providers?.join(', '),
     ];
 
@@ -75,7 +77,8 @@ function body(answer) {
             !old && lasting(group.since_ms),
             group.persistent && `; wanted ${group.persistent}`, '.'),
         !old && [resources.map(failureView), nextView(group)],
-        !explained && because(`It is ${state}`, group.why),
+        !explained && because(`It is ${stateText(state)}`, group.why),
+        !old && answer.stays && note('notice', `It cannot leave ${owner}: ${ended(answer.stays)}`),
         nowhere?.candidates?.length && h('h3', {}, 'No node can take it'),
         candidateTable(nowhere?.candidates),
         because(`It ${old ? 'was' : 'is'} on ${owner}`, placement?.why),
@@ -112,12 +115,13 @@ function buttons(group) {
 /** @type {(name: string) => void} */
 export function showGroup(name) {
     openDialog({
+        subject: `group:${name}`,
         title: answer => [
-            mark(shownGroup(name)?.mark),
+            mark(shownGroup(name)?.group.mark),
             name,
             h('span.quiet', {}, ' ', answer?.group?.description),
         ],
-        load: () => askWhy('group', name),
+        load: () => askWhyWithTypes('group', name),
         body,
         buttons: answer => answer?.group && buttons(answer.group),
         bottom: () => commandLine('why', name),

@@ -2,43 +2,79 @@
 import { ago, duration, lasting, until } from './clock.js';
 import { openDialog } from './dialog.js';
 import { h } from './dom.js';
-import { because, button, commandLine, cutTable, ended, mark, note, prose } from './parts.js';
+import {
+    because,
+    button,
+    commandLine,
+    counted,
+    cutTable,
+    ended,
+    mark,
+    note,
+    prose,
+    sentence,
+} from './parts.js';
 import { actionButton } from './preview.js';
 import { showNodeLoss } from './rehearsal.js';
 import { shown } from './shown.js';
 import { isLive } from './state.js';
-import { askedView, askWhy, isOld, oldNote, stateWord } from './why.js';
+import { askedView, askWhy, isOld, itemNotes, oldNote, stateWord } from './why.js';
 import { showGroup } from './why_group.js';
 
 /** @typedef {import('./dom.js').View} View */
 
-/** @type {(node: ClusterNode) => View} */
-function troubleView({ trouble, quarantined_until_ms: quarantineMs, drain, fencing, lapse }) {
-    return [
-        trouble && note('warning', prose(ended(trouble))),
-        quarantineMs && note('warning',
-            `It was lost too often, and takes no groups for ${until(quarantineMs)}.`),
-        drain === 'in-progress' && note('busy', 'It is being drained.'),
-        drain === 'failed' && note('warning', 'Its drain has failed: a group stayed behind.'),
-        fencing === 'under-way' && note('busy', 'It is being fenced.'),
-        fencing === 'failed' && note('critical', 'It could not be fenced.'),
-        lapse?.down_ms && h('p', {}, `It was last lost ${ago(lapse.down_ms)}`,
-            lapse.unheard_ms && `, when it had not been heard of for ${duration(lapse.unheard_ms)}`,
-            lapse.why?.cause_text && `: ${lapse.why.cause_text}`, '.'),
-    ];
-}
+const STAYING_TOLD = 5;
 
-/** The kinds of item that nothing else in the dialog tells. */
-const REMARKS = [
-    'exposed', 'node-unsteady', 'node-disk', 'node-aio', 'node-deviant', 'node-refused',
-    'refused-by', 'no-fence-device', 'certificate',
+/** These causes only repeat the state. */
+const PLAIN_CAUSES = ['node-up', 'paused'];
+
+/** The kinds of item that the fields of the node tell, also beyond an item's five names. */
+const TOLD = [
+    'exposed', 'node-unsteady', 'node-trouble', 'node-quarantined', 'node-paused', 'node-draining',
 ];
 
-/** @type {(name: string) => View} */
-const remarksView = name => (shown().attention ?? [])
-    .filter(item => REMARKS.includes(item.kind ?? '') && item.names?.includes(name))
-    .map(({ title, text, advice }) => note('warning', h('strong', {}, ended(title)), ' ',
-        prose(ended(text)), advice && [' What you can do: ', prose(ended(advice))]));
+/** @type {(node: ClusterNode) => View} */
+const standingView = ({ leader, role, witness, paused, leaving, status, properties }) => [
+    leader && ' It leads the cluster.',
+    role && (role === 'voter' ? ' It has a vote.' : ' It is a stand-by, without a vote.'),
+    witness && ' It is a witness, and runs no groups.',
+    paused && ' It takes no groups until it is resumed.',
+    leaving && ' It is about to stop: its groups move away.',
+    status?.includes('isolated') && ' Its groups wait for it to come back (ResiliencyPeriod).',
+    properties?.AvoidPlacement && ' Groups come here only if no other node can take them.',
+];
+
+/** @type {(node: ClusterNode) => View} */
+function quarantineView({ quarantined_until_ms: untilMs, departures, departures_left: left }) {
+    const lost = `It was lost ${counted(departures ?? 0, 'time')} within an hour`;
+
+    if (untilMs)
+        return note('warning', `It was lost too often, and takes no groups for ${until(untilMs)}.`);
+    return departures && (left === 0 || left === 1) && note('warning', `${lost}: `,
+        left === 0 ? 'when it comes up again' : 'after the next time',
+        ' it is in quarantine, and takes no groups for a while.');
+}
+
+/** @type {(node: ClusterNode) => View} */
+const troubleView = ({ trouble, exposed, drain, fencing }) => [
+    trouble && note('warning', prose(sentence(trouble))),
+    exposed && note('notice', h('strong', {}, 'Services could outlive Holdfast. '),
+        'If every process of Holdfast there is killed at once, they run on, and may run twice: ',
+        prose(ended(exposed))),
+    drain === 'in-progress' && note('busy', 'It is being drained.'),
+    fencing === 'under-way' && note('busy', 'It is being fenced.'),
+];
+
+/** @type {(node: ClusterNode) => View} */
+function lapseView({ lapse, state }) {
+    const unexplained = state === 'Down' ? 'It has not said why yet.' :
+        'It does not know why: all of Holdfast there, or the machine, was started anew.';
+
+    return lapse && h('p', {}, 'It was last lost without notice ',
+        ago(lapse.down_ms || lapse.why?.stamp_ms),
+        lapse.unheard_ms && `, when it had been silent for ${duration(lapse.unheard_ms)}`, '. ',
+        lapse.why ? `It reports that ${ended(lapse.why.cause_text)}` : unexplained);
+}
 
 /** @type {(answer: WhyAnswer) => View} */
 function body(answer) {
@@ -49,14 +85,22 @@ function body(answer) {
     return [
         oldNote(answer),
         h('p', {}, stateWord(answer, node.state), !isOld(answer) && lasting(node.since_ms), '.',
-            node.witness && ' It is a witness: it votes, and runs no groups.'),
-        !isOld(answer) && because(`It is ${node.state}`, node.why),
+            !isOld(answer) && standingView(node)),
+        !isOld(answer) && !PLAIN_CAUSES.includes(node.why?.cause ?? '') &&
+        because(`It is ${node.state}`, node.why),
         troubleView(node),
-        remarksView(node.name),
+        quarantineView(node),
+        itemNotes(shown(), item => item.object === 'node' && !TOLD.includes(item.kind ?? ''),
+            node.name),
+        groups.filter(group => group.stays).slice(0, STAYING_TOLD).map(group =>
+            note('warning', `The drain has left ${group.name} here: ${ended(group.stays)}`)),
+        lapseView(node),
+        node.fencing_why && h('p', {}, `Fencing, ${ago(node.fencing_why.stamp_ms)}: `,
+            ended(node.fencing_why.cause_text)),
         groups.length > 0 && h('h3', {}, 'Its groups, and those that a drain took away'),
-        cutTable(['Group', 'On', 'Came there because'], groups, group => [
+        cutTable(['Group', 'State', 'Came there because'], groups, group => [
             button(group.name, () => showGroup(group.name), 'link'),
-            group.owner,
+            [stateWord(answer, group.state), group.owner && ` on ${group.owner}`],
             group.placed?.cause_text,
         ]),
         askedView(answer),
@@ -89,6 +133,7 @@ function buttons({ name, state, paused, witness, fenceable, quarantined_until_ms
 /** @type {(name: string) => void} */
 export function showNode(name) {
     openDialog({
+        subject: `node:${name}`,
         title: answer => [
             mark(shown().nodes?.find(node => node.name === name)?.mark),
             name,

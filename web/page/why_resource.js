@@ -1,13 +1,18 @@
 // The dialog of a resource: its state and the cause, what was done about a failure, its buttons.
+import { path, problemOf, read } from './api.js';
 import { lasting, until } from './clock.js';
 import { openDialog } from './dialog.js';
 import { h } from './dom.js';
 import { logButton } from './logs.js';
 import { because, commandLine, ended, mark, note } from './parts.js';
 import { actionButton } from './preview.js';
-import { askWhy, isOld, oldNote, stateWord } from './why.js';
+import { typeName, valueText } from './types.js';
+import { askWhyWithTypes, isOld, oldNote, stateWord } from './why.js';
 
-/** @typedef {import('./dom.js').View} View */
+/**
+ * @typedef {import('./dom.js').View} View
+ * @typedef {WhyAnswer & {settings: Pick<Resource, 'properties'>|null}} Answer
+ */
 
 /** @type {Record<string, Mark>} */
 const MARK_OF_STATE = {
@@ -33,29 +38,43 @@ export function failureView({ name, state, text, code, verdict, restart_at_ms, r
     const nextMs = restart_at_ms || retry_at_ms;
 
     return state === 'Failed' &&
-        note('critical', h('strong', {}, name), ' has failed', text && `: ${text}`,
-            code && ` (${code})`, '. ',
-            verdict?.cause_text && `What was done about it: ${ended(verdict.cause_text)} `,
+        note('critical', h('strong', {}, name), ' has failed', text ? `: ${text}` :
+            code && ` with error ${code}`, '. ',
+            verdict?.cause_text && `The verdict: ${ended(verdict.cause_text)} `,
             nextMs && `Holdfast tries again in ${until(nextMs)}.`);
 }
 
-/** @type {(answer: WhyAnswer) => View} */
+/** @type {(resource: Resource, set?: Resource['properties']) => View} */
+function propertiesView(resource, set) {
+    const pending = h('span.quiet', {}, ' from its next start on');
+    const pairs = Object.entries(set ?? {}).map(([name, value]) => [
+        h('dt', {}, name),
+        h('dd', {}, h('code', {}, valueText(resource, name, value)),
+            name in (resource.pending_properties ?? {}) && pending),
+    ]);
+
+    return pairs.length > 0 && [h('h3', {}, 'Its properties that are set'), h('dl', {}, pairs)];
+}
+
+/** @type {(answer: Answer) => View} */
 function body(answer) {
     const resource = resourceOf(answer);
 
     if (!resource)
         return null;
-    const { state, owner, since_ms, why, providers, maintenance, locked } = resource;
+    const { state, owner, since_ms, why, providers, possible, maintenance, locked } = resource;
     const word = stateWord(answer, state);
     return [
         oldNote(answer),
         h('p', {}, word, owner && ` on ${owner}`, !isOld(answer) && lasting(since_ms),
             `, in group ${answer.group?.name}.`,
-            providers?.length && ` It needs ${providers.join(', ')}.`),
+            providers?.length && ` It needs ${providers.join(', ')}.`,
+            possible && ` It may run only on ${possible.join(', ') || 'no node'}.`),
         maintenance && note('warning', 'It is in maintenance: Holdfast does not act if it fails.'),
         locked && note('busy', 'It is locked: it asks not to be stopped or moved now.'),
         state === 'Failed' ? failureView(resource) :
-        because(`It ${isOld(answer) ? word : `is ${word}`}`, why),
+        why?.cause !== 'reported' && because(`It ${isOld(answer) ? word : `is ${word}`}`, why),
+        propertiesView(resource, answer.settings?.properties),
     ];
 }
 
@@ -74,15 +93,25 @@ function buttons(resource) {
     ];
 }
 
+/** @type {(name: string) => Promise<Answer>} */
+async function load(name) {
+    const [answer, settings] = await Promise.all([
+        askWhyWithTypes('resource', name),
+        read(path`/resources/${name}/settings`).catch(error => problemOf(error) && null),
+    ]);
+    return { ...answer, settings };
+}
+
 /** @type {(name: string) => void} */
 export function showResource(name) {
     openDialog({
+        subject: `resource:${name}`,
         title: answer => [
             answer && resourceMark(answer, resourceOf(answer)),
             name,
-            answer && h('span.quiet', {}, ' ', resourceOf(answer)?.type),
+            answer && h('span.quiet', {}, ' ', typeName(resourceOf(answer))),
         ],
-        load: () => askWhy('resource', name),
+        load: () => load(name),
         body,
         buttons: answer => answer && buttons(resourceOf(answer)),
         bottom: () => commandLine('resource show', name),

@@ -1,0 +1,64 @@
+// Warnings in a preview, about what the table of groups does not show.
+import { problemOf } from './api.js';
+import { h } from './dom.js';
+import { counted, note } from './parts.js';
+import { state } from './state.js';
+import { longestStop } from './types.js';
+import { askWhy, askWhyWithTypes } from './why.js';
+
+/** @typedef {import('./dom.js').View} View */
+
+const VOTERS_MAX = 7;
+
+/**
+ * A drain is harmless, but the reboot that follows it may not be.
+ * @type {(name: string) => View}
+ */
+export const rebootWarning = name =>
+    state.risk?.nodes?.some(n => n.name === name && n.stops_all) &&
+    note('warning', h('strong', {}, `Do not reboot or stop ${name} now: `),
+        'the majority needs its vote, and everything would stop.');
+
+/**
+ * Tells how many of the nodes that remain may fail. The leader gives votes to an odd number.
+ * @type {(nodes: number, up: number) => View}
+ */
+function reserveView(nodes, up) {
+    const voters = Math.min(nodes - 1 + nodes % 2, VOTERS_MAX);
+    const spare = Math.min(up, voters) - (voters + 1) / 2;
+    const left = `That leaves ${counted(nodes, 'node')}, ${up} of them up`;
+
+    if (spare > 0)
+        return h('p', {}, `${left}: with automatic voters, ${spare} more may fail.`);
+    return note('warning', h('strong', {}, `${left}, and no reserve: `),
+        'one more failure can stop everything.');
+}
+
+/** @type {(name: string) => Promise<View>} */
+async function evictCaution(name) {
+    const { node } = await askWhy('node', name);
+    const { nodes, nodes_up: up } = state.overview?.counts ?? {};
+
+    return nodes && nodes > 1 && up &&
+        reserveView(nodes - 1, node?.state === 'Down' ? up : up - 1);
+}
+
+/** @type {(name: string) => Promise<View>} */
+async function stopCaution(name) {
+    const text = longestStop((await askWhyWithTypes('group', name)).group?.resources);
+    return text && h('p.quiet', {}, text);
+}
+
+/** @type {Record<string, ((name: string) => Promise<View>)|undefined>} */
+const CAUTIONS = {
+    'node.evict': evictCaution,
+    'group.move': stopCaution,
+    'group.offline': stopCaution,
+};
+
+/**
+ * A preview does without a caution that cannot be had.
+ * @type {(call: Call) => Promise<View>}
+ */
+export const askCaution = async ({ method, params }) =>
+    CAUTIONS[method]?.(params.name).catch(error => problemOf(error) && null);
