@@ -187,12 +187,18 @@ const char *seat_peer(const struct seat *seat)
     return seat->peer->address;
 }
 
+/* A seat that works cannot be ended to make room, and may wait long for its turn (web/turns.h). */
+static bool has_room_for_body(const struct seat *seat)
+{
+    return seat->held_bytes <= SMALL_BODY_BYTES || seat->seats->held_bytes <= HELD_BYTES_MAX;
+}
+
 static bool has_room(const struct seat *seat, enum seat_state state)
 {
     unsigned all = seat->seats->in_state[state], own = seat->peer->in_state[state];
 
     if (state == SEAT_WORKING)
-        return all < WORKING_MAX && own < WORKING_PER_PEER_MAX;
+        return all < WORKING_MAX && own < WORKING_PER_PEER_MAX && has_room_for_body(seat);
     return state != SEAT_STREAMING || (all < STREAMS_MAX && own < STREAMS_PER_PEER_MAX);
 }
 

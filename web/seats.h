@@ -16,6 +16,7 @@ enum {
     STREAMS_MAX = 128,
     STREAMS_PER_PEER_MAX = 32,
     HELD_BYTES_MAX = 24 << 20,
+    SMALL_BODY_BYTES = 32 << 10, /* A body of this size is served although too much is held. */
     READING_MS = 10000,
     SENDING_MS = 30000,
 };
@@ -42,7 +43,8 @@ bool seats_close(struct seats *s);
 struct seat *seat_take(struct seats *s, int fd, const char *peer);
 void seat_leave(struct seat *seat);
 const char *seat_peer(const struct seat *seat);
-/* Go on to `state`. Returns false, and changes nothing, if too many seats are in that state. */
+/* Go on to `state`. Returns false, and changes nothing, if too many seats are in that state, or
+ * the seats that work hold too much. */
 bool seat_enter(struct seat *seat, enum seat_state state);
 /* Note that the connection now holds `bytes` of a body or an answer. If all together hold too much,
  * others that wait for their callers are ended. */

@@ -89,3 +89,17 @@ Test(seats, a_slow_reader_of_a_large_answer_makes_room_for_the_next)
     cr_assert(seat_is_gone(slow));
     cr_assert_eq(gone(), 1);
 }
+
+Test(seats, large_bodies_that_wait_for_a_handler_are_bounded_too)
+{
+    struct seat *first = comes("stranger"), *large = comes("stranger");
+
+    seat_hold(first, HELD_BYTES_MAX);
+    cr_assert(seat_enter(first, SEAT_WORKING));
+    seat_hold(large, SMALL_BODY_BYTES + 1);
+    cr_assert_not(seat_enter(large, SEAT_WORKING));
+
+    struct seat *small = comes("visitor");
+    seat_hold(small, SMALL_BODY_BYTES);
+    cr_assert(seat_enter(small, SEAT_WORKING));
+}
