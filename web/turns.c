@@ -9,7 +9,7 @@
 #include "base/memory.h"
 #include "web/deadline.h"
 
-enum { WAIT_MS = 8000, CLAIM_BYTES_MAX = 8 << 20 };
+enum { WAIT_MS = 8000, CLAIM_BYTES_MAX = 8 << 20, MEMORY_PER_INPUT = 8 };
 
 /* A claim needs a turn of each size that it exceeds. All take them in this order, so no two
  * handlers wait for each other. */
@@ -50,12 +50,17 @@ void turn_begin(struct turns *t)
     claim = (struct claim){.turns = t};
 }
 
-void turn_end(void)
+void turn_yield(void)
 {
     if (claim.held == SIZE_COUNT)
         malloc_trim(0);
     while (claim.held > 0)
         sem_post(&claim.turns->free[--claim.held]);
+}
+
+void turn_end(void)
+{
+    turn_yield();
     claim.turns = NULL;
 }
 
@@ -77,4 +82,15 @@ uint32_t turn_claim(size_t bytes, const char **ret_message)
         }
     }
     return 0;
+}
+
+uint32_t turn_claim_memory(size_t bytes, const char **ret_message)
+{
+    uint32_t code = turn_claim(bytes / MEMORY_PER_INPUT, ret_message);
+
+    if (code == ERROR_MORE_DATA)
+        *ret_message =
+            "this needs more memory than holdfast-web has: take fewer groups at once, or "
+            "use `holdfast export`, `plan` and `apply`";
+    return code;
 }

@@ -287,9 +287,14 @@ def test_a_drain_ends_when_its_last_group_has_arrived(api, cluster, tmp_path):
         list(pool.map(make_events, [256] * 8))
     assert api.get("/events?limit=10000")[0]["index"] > begun.json["index"]
     assert not api.get(place)["ended"]
-    gates["late"].touch()
 
-    assert api.end_of(begun)["outcome"] == "done"
+    # Each of these reads all events, and must not keep its turn for large answers while it waits.
+    with concurrent.futures.ThreadPoolExecutor(4) as pool:
+        waits = [pool.submit(api.end_of, begun) for _ in range(4)]
+        for _ in range(10):
+            api.get("/events?limit=10000")
+        gates["late"].touch()
+        assert [wait.result()["outcome"] for wait in waits] == ["done"] * 4
     assert api.get("/groups/late")["state"] == "Online"
     api("POST", "/nodes/n3/resume")
 

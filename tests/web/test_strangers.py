@@ -22,6 +22,7 @@ MIB = 1 << 20
 CROWD = 1000 if LONG else 500
 STRANGER = "127.0.0.2"
 WHATIF = "/api/v1/whatif"
+DEFINITION = "/api/v1/definition"
 
 
 @pytest.fixture(scope="module", name="cluster")
@@ -224,6 +225,16 @@ def test_many_large_bodies_at_once_stay_within_the_memory(web):
     assert 400 in statuses and set(statuses) <= {400, 503, None}
 
 
+@pytest.mark.parametrize("body", [
+    b"a=[" + b"[0]," * 250000 + b"]",
+    b"".join(b"%x.a.a.a.a.a.a=0\n" % i for i in range(50000)),
+    b"".join(b"[group.g%x]\n" % i for i in range(65000))], ids=["lists", "dots", "groups"])
+def test_definitions_that_would_take_too_much_memory_are_refused(web, body):
+    toml = {"Content-Type": "application/toml"}
+    answers = in_parallel(lambda _: web.post(DEFINITION + "/plan", body, headers=toml), range(3))
+    assert {answer.json["code"] for answer in answers} - {1723} == {234}
+
+
 def test_bodies_that_lack_their_last_byte_stay_within_the_memory(web, held):
     crowd = [dial(web, held) for _ in range(200)]
     for connection in crowd:
@@ -241,6 +252,9 @@ def test_many_large_answers_at_once_stay_within_the_memory(cluster, web, held):
     assert len(web.get(path).body) > 2 * MIB
     statuses = in_parallel(lambda _: web.get(path, source=STRANGER).status, range(100))
     assert 200 in statuses and set(statuses) <= {200, 503, 504, None}
+
+    statuses = in_parallel(lambda _: web.get(DEFINITION, source=STRANGER).status, range(8))
+    assert 200 in statuses and set(statuses) <= {200, 503, None}
 
     for _ in range(60):  # These never read their answers.
         reader = dial(web, held)

@@ -6,6 +6,7 @@
 #include "net/msgpack.h"
 #include "web/link.h"
 #include "web/rest/request.h"
+#include "web/turns.h"
 
 enum {
     SLOW_CALL_MS = 35000, /* The daemon gives a call up after 30 s. */
@@ -48,8 +49,13 @@ uint32_t rest_try(struct rest *r, const char *method, const struct value *params
     const struct method *m = method_find(method, false);
     struct bytes encoded = BYTES_INIT;
     const char *message = "";
-    uint32_t code = 0;
+    /* An export keeps thousands of small answers. A plan that is being applied is not broken off.
+     */
+    uint32_t code = r->has_ordered ? 0 : turn_claim_memory(r->arena->bytes, &r->message);
 
+    if (code != 0)
+        return code;
+    r->has_ordered |= m->does == CHANGES;
     if (r->client == NULL)
         code = link_open(r->x->web->link, &r->x->visitor, a, &r->client, &message);
     encode(params, m->does == READS && value_is_true(&r->options, "stale"), &encoded);
@@ -100,6 +106,15 @@ const struct value *rest_call(struct rest *r, const char *method, const struct v
         return answer;
     rest_refusal(r, code);
     return NULL;
+}
+
+bool rest_claim(struct rest *r, size_t bytes)
+{
+    uint32_t code = turn_claim_memory(bytes, &r->message);
+
+    if (code != 0)
+        rest_refusal(r, code);
+    return code == 0;
 }
 
 struct value rest_named(struct arena *a, const char *name)

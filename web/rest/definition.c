@@ -4,6 +4,9 @@
 #include "base/error.h"
 #include "web/rest/request.h"
 
+/* The memory that is needed, as measured and rounded up. */
+enum { BYTES_PER_TOML_VALUE = 256, BYTES_PER_OBJECT = 4096 };
+
 bool rest_body_is_toml(const struct rest *r)
 {
     const char *type = http_header(r->x, "Content-Type");
@@ -54,12 +57,43 @@ static bool is_plain(const struct value *v)
     }
 }
 
+/* Count the members of the tables in `map`, such as those of `group`, and theirs in turn. */
+static size_t count_objects(const struct value *map)
+{
+    size_t count = 0;
+
+    for (uint32_t i = 0; map->type == VALUE_MAP && i < map->len; i++) {
+        const struct value *table = &map->pairs[i].value;
+
+        for (uint32_t k = 0; table->type == VALUE_MAP && k < table->len; k++)
+            count += 1 + count_objects(&table->pairs[k].value);
+    }
+    return count;
+}
+
+bool rest_claim_plan(struct rest *r, const struct value *tree)
+{
+    return rest_claim(r, count_objects(tree) * BYTES_PER_OBJECT);
+}
+
+/* Each table and each value of TOML follows one of these signs. */
+static bool read_toml(struct rest *r, struct remote *remote, struct planned *ret)
+{
+    size_t signs = 0;
+
+    for (const char *at = r->x->body; (at = strpbrk(at, "[=.,")) != NULL; at++)
+        signs++;
+    return rest_claim(r, signs * BYTES_PER_TOML_VALUE) &&
+           planned_read(remote, ret, r->x->body, r->x->body_len);
+}
+
 static bool plan_body(struct rest *r, struct remote *remote, struct planned *ret)
 {
     *ret = (struct planned){.path = "the body", .approved_index = r->expect, .toml.root = *r->body};
     if (!is_plain(r->body))
         return REST_REFUSE(r, "a definition has no null, no fraction, and no NUL in a text");
-    return (!rest_body_is_toml(r) || planned_read(remote, ret, r->x->body, r->x->body_len)) &&
+    return (!rest_body_is_toml(r) || read_toml(r, remote, ret)) &&
+           rest_claim_plan(r, &ret->toml.root) &&
            planned_make(remote, ret, value_is_true(&r->options, "delete"));
 }
 

@@ -47,7 +47,7 @@ static bool plan_group(struct remote *remote, const char *group, struct value ta
 {
     *ret = (struct planned){.path = "the body"};
     ret->toml.root = tree_map_of(remote->arena, "group", tree_map_of(remote->arena, group, table));
-    return planned_make(remote, ret, deletes);
+    return rest_claim_plan(remote->data, &ret->toml.root) && planned_make(remote, ret, deletes);
 }
 
 /* Let the cluster judge If-Match, by a call that sets nothing but counts as a change. Of two

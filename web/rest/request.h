@@ -22,6 +22,7 @@ struct rest {
     bool must_be_new;         /* If-None-Match: * */
     struct client *client;    /* To the daemon; NULL until the first call. */
     const char *message;      /* Of the last refusal. */
+    bool has_ordered;         /* A changing call was sent. */
     /* Kept by rest_remote(): */
     const struct value *begun; /* The last answer that began an operation; NULL: none did. */
     struct value warnings;     /* Those of the steps: an array of texts. */
@@ -54,6 +55,10 @@ const struct value *rest_call(struct rest *r, const char *method, const struct v
 void rest_refusal(struct rest *r, uint32_t code);
 /* Get the parameters {name}. */
 struct value rest_named(struct arena *a, const char *name);
+/* Claim `bytes` of memory (web/turns.h), and answer a refusal. */
+bool rest_claim(struct rest *r, size_t bytes);
+/* Claim the memory for the plan of the definition `tree`. (definition.c) */
+bool rest_claim_plan(struct rest *r, const struct value *tree);
 /* Get the way to the cluster for definition/remote.h. Its failures answer the request. */
 struct remote rest_remote(struct rest *r);
 
