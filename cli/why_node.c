@@ -77,7 +77,7 @@ void why_tell_exposed(const struct story *s, const struct value *node)
 {
     const char *exposed = text_field(s->a, node, "exposed");
 
-    if (text_is_known(exposed))
+    if (text_is_known(exposed) && !value_is_true(node, "witness"))
         fprintf(
             s->out,
             "  If every process of Holdfast on %s is killed at once, services run on there, and "

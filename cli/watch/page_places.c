@@ -159,7 +159,9 @@ static void put_resources(const struct value *group, bool all, struct sheet *s)
         enum mark mark = field_mark(&resources->items[i]);
         const char *text = field_text(&resources->items[i], "name");
 
-        if (!all && (mark >= MARK_BUSY || !value_is_str(value_get(group, "word"), "Failed")))
+        if (value_is_true(&resources->items[i], "maintenance"))
+            text = arena_printf(s->arena, "%s (maintenance)", text);
+        else if (!all && (mark >= MARK_BUSY || !value_is_str(value_get(group, "word"), "Failed")))
             continue;
         if (mark < MARK_OK || mark != field_mark(group))
             text = arena_printf(s->arena, "%s%s", mark == MARK_OK ? "" : mark_sign(mark), text);

@@ -23,6 +23,8 @@ static const struct attention_kind_info kinds[ATTENTION_KIND_COUNT] = {
     KIND(GROUP_OBSTACLE, "group-obstacle", CRITICAL, GROUP),
     KIND(GROUP_FAILED, "group-failed", CRITICAL, GROUP),
     KIND(GROUP_OFFLINE, "group-offline", CRITICAL, GROUP),
+    KIND(GROUP_FAILING, "group-failing", WARNING, GROUP),
+    KIND(GROUP_INCOMPLETE, "group-incomplete", WARNING, GROUP),
     KIND(REFUSED_BY, "refused-by", WARNING, NODE),
     KIND(NODE_DOWN, "node-down", WARNING, NODE),
     KIND(NODE_VACANT, "node-vacant", WARNING, NODE),
@@ -36,6 +38,8 @@ static const struct attention_kind_info kinds[ATTENTION_KIND_COUNT] = {
     KIND(FENCING_FAILED, "fencing-failed", WARNING, NODE),
     KIND(NO_FENCE_DEVICE, "no-fence-device", WARNING, NODE),
     KIND(CERTIFICATE, "certificate", WARNING, NODE),
+    KIND(ALERTS_FAIL, "alerts-fail", WARNING, CLUSTER),
+    KIND(NODE_OFF, "node-off", NOTICE, NODE),
     KIND(NO_RESERVE, "no-reserve", NOTICE, CLUSTER),
     KIND(NODE_DRAINING, "node-draining", NOTICE, NODE),
     KIND(NODE_PAUSED, "node-paused", NOTICE, NODE),
@@ -141,19 +145,32 @@ static int compare_items(const void *first, const void *second)
     return strcmp(a->key, b->key);
 }
 
+/* Return whether the advice for `kind` can be followed without a quorum. */
+static bool advises_without_quorum(enum attention_kind kind)
+{
+    return kind == ATTENTION_NO_QUORUM || kind == ATTENTION_REFUSED_BY ||
+           kind == ATTENTION_NODE_DOWN || kind == ATTENTION_NODE_OFF ||
+           kind == ATTENTION_NODE_DISK || kind == ATTENTION_GROUP_OBSTACLE ||
+           kind == ATTENTION_CERTIFICATE;
+}
+
 void attention_find(const struct attention_facts *facts, struct attention *ret)
 {
-    const struct finder f = {.facts = facts, .found = ret, .a = &ret->arena};
+    struct finder f = {.facts = facts, .found = ret, .a = &ret->arena};
 
     *ret = (struct attention){0};
+    f.streaks = streaks_find(facts->cluster, f.a);
     attention_of_cluster(&f);
     attention_of_nodes(&f);
     attention_of_groups(&f);
     /* Without a quorum the other items stay, or an alert would take them for mended. But the
      * cluster does nothing about them. */
-    for (unsigned i = 0; i < ret->count; i++)
-        if (!facts->quorum && ret->items[i].kind != ATTENTION_NO_QUORUM)
+    for (unsigned i = 0; !facts->quorum && i < ret->count; i++) {
+        if (ret->items[i].kind != ATTENTION_NO_QUORUM)
             ret->items[i].does = NULL;
+        if (!advises_without_quorum(ret->items[i].kind))
+            ret->items[i].advice = NULL;
+    }
     for (unsigned i = 0; i < ret->count; i++)
         attention_complete(&f, &ret->items[i]);
     if (ret->count > 1)

@@ -63,6 +63,13 @@ static struct votes count_votes(const struct attention_facts *facts)
     return v;
 }
 
+bool attention_has_reserve(const struct finder *f)
+{
+    const struct votes v = count_votes(f->facts);
+
+    return v.up > v.voters / 2 + 1;
+}
+
 /* Tell if the loss of one more voter would stop the cluster. */
 static void find_no_reserve(const struct finder *f)
 {
@@ -122,6 +129,26 @@ static void find_open(const struct finder *f)
     item->advice = "`holdfast cluster secure --check`";
 }
 
+/* holdfast-web keeps a value below this key for each alert that no program has taken, with the name
+ * of the node that tried last: web/alerts/ledger.h. */
+static void find_failed_alerts(const struct finder *f)
+{
+    const struct cluster *c = f->facts->cluster;
+    const struct registry_key *failed = cluster_registry_key(c, "Holdfast\\Alerts\\Failed");
+
+    if (failed == NULL || failed->value_count == 0)
+        return;
+    const struct registry_value *first = failed->values[0];
+    const struct node *n = cluster_node_by_name(
+        c, first->len == 0 ? "" : arena_strndup(f->a, (const char *)first->data, first->len));
+    struct attention_item *item = attention_add(f, ATTENTION_ALERTS_FAIL, NULL);
+    item->text = arena_printf(f->a, "no program of alert.d has taken %u alert%s",
+                              failed->value_count, plural_s(failed->value_count));
+    item->does = "tries again at least every 5 minutes";
+    item->advice = arena_printf(f->a, "read the reason on %s: `journalctl -u holdfast-web`",
+                                n != NULL ? n->name : "the nodes");
+}
+
 void attention_of_cluster(const struct finder *f)
 {
     const struct attention_facts *facts = f->facts;
@@ -135,6 +162,7 @@ void attention_of_cluster(const struct finder *f)
             arena_printf(f->a, "nothing can be changed: %s", facts->read_only);
     if (facts->copies_differ != NULL)
         attention_add(f, ATTENTION_COPIES_DIFFER, NULL)->text = facts->copies_differ;
+    find_failed_alerts(f);
     find_open(f);
     find_level(f);
 }

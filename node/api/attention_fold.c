@@ -8,7 +8,6 @@
 
 #include "base/memory.h"
 #include "node/api/attention_private.h"
-#include "node/api/views.h"
 
 /* All that one rule has found. */
 struct tally {
@@ -102,13 +101,13 @@ static void add_maintenance(const struct finder *f, const struct attention_names
                                 names->count == 1 ? names->first[0] : "NAME");
 }
 
-static void tally_group(const struct view *v, const struct group *g, struct tally *tallies)
+static void tally_group(const struct finder *f, const struct group *g, struct tally *tallies)
 {
     for (unsigned i = 0; i < attention_group_rule_count; i++) {
         const struct group_rule *rule = &attention_group_rules[i];
         struct finding found = {.group = g, .cause = g->owner};
 
-        if (!rule->applies(v, &found))
+        if (!rule->applies(f, &found))
             continue;
         if (rule->own_items)
             tally_rank(&tallies[i], found);
@@ -119,13 +118,12 @@ static void tally_group(const struct view *v, const struct group *g, struct tall
 
 void attention_of_groups(const struct finder *f)
 {
-    const struct view v = {.cluster = f->facts->cluster};
     struct tally *tallies = arena_alloc(f->a, attention_group_rule_count * sizeof *tallies);
     struct attention_names in_maintenance = {0};
     const struct group *g = NULL;
 
-    while ((g = cluster_next_group(v.cluster, g)) != NULL) {
-        tally_group(&v, g, tallies);
+    while ((g = cluster_next_group(f->facts->cluster, g)) != NULL) {
+        tally_group(f, g, tallies);
         for (unsigned i = 0; i < g->resource_count; i++)
             if (g->resources[i]->maintenance)
                 attention_names_add(&in_maintenance, g->resources[i]->name);

@@ -1,6 +1,8 @@
 /* What needs care in a group, and the words for it. attention_fold.c makes items by these rules. */
+#include "base/duration.h"
 #include "base/error.h"
 #include "node/api/attention_private.h"
+#include "node/api/standing.h"
 #include "node/api/views_private.h"
 
 /* ------------------------------------------------------------------ words */
@@ -27,13 +29,29 @@ static const char *owner_name(const struct finder *f, const struct fold *fold)
     return cluster_node_name(f->facts->cluster, fold->oldest.group->owner);
 }
 
+/* Get "job failed on n2: exited with status 1 (error 5038)". `text` may be NULL. */
+static const char *failure_text(const struct finder *f, const struct resource *r, uint32_t node,
+                                uint32_t code, const char *text)
+{
+    const char *name = cluster_node_name(f->facts->cluster, node);
+
+    return arena_printf(f->a, "%s failed on %s: %s (error %u)", r->name,
+                        name != NULL ? name : "a former node",
+                        text != NULL && text[0] != '\0' ? text : error_text(code), code);
+}
+
 /* ------------------------------------------------------------------ rules */
 
-static bool has_obstacle(const struct view *v, struct finding *found)
+static bool may_still_run(const struct finder *f, const struct group *g)
+{
+    return view_group_may_still_run(&(struct view){.cluster = f->facts->cluster}, g);
+}
+
+static bool has_obstacle(const struct finder *f, struct finding *found)
 {
     const struct resource *r = view_obstructed_resource(found->group);
 
-    (void)v;
+    (void)f;
     if (r == NULL)
         return false;
     found->since_ms = r->since_ms;
@@ -57,11 +75,11 @@ static void describe_obstacle(const struct finder *f, const struct fold *fold,
                                 r->name, owner, owner);
 }
 
-static bool is_ending(const struct view *v, struct finding *found)
+static bool is_ending(const struct finder *f, struct finding *found)
 {
     const struct group *g = found->group;
 
-    (void)v;
+    (void)f;
     found->since_ms = g->ending_since_ms;
     found->until_ms = g->ending_since_ms + g->ending_ms;
     return g->ending_ms != 0;
@@ -80,13 +98,13 @@ static void describe_ending(const struct finder *f, const struct fold *fold,
     item->advice = ask_why(f, fold);
 }
 
-static bool is_unfenced(const struct view *v, struct finding *found)
+static bool is_unfenced(const struct finder *f, struct finding *found)
 {
     const struct group *g = found->group;
 
-    if (g->ending_ms != 0 || !view_group_may_still_run(v, g))
+    if (g->ending_ms != 0 || !may_still_run(f, g))
         return false;
-    found->since_ms = cluster_node(v->cluster, g->owner)->since_ms;
+    found->since_ms = cluster_node(f->facts->cluster, g->owner)->since_ms;
     return true;
 }
 
@@ -105,12 +123,12 @@ static void describe_unfenced(const struct finder *f, const struct fold *fold,
     item->advice = ask_why(f, fold);
 }
 
-static bool is_failed(const struct view *v, struct finding *found)
+static bool is_failed(const struct finder *f, struct finding *found)
 {
     const struct group *g = found->group;
     const struct resource *r = g->state == GROUP_FAILED ? view_failed_resource(g) : NULL;
 
-    (void)v;
+    (void)f;
     if (r == NULL)
         return false;
     found->cause = r->verdict.cause;
@@ -135,11 +153,10 @@ static const char *failure_in_words(const struct finder *f, const struct group *
 {
     const struct resource *r = view_failed_resource(g);
     const char *owner = cluster_node_name(f->facts->cluster, g->owner);
-    bool has_words = r->status_text != NULL && r->status_text[0] != '\0';
     struct phrase phrase;
 
-    return arena_printf(f->a, "%s failed on %s: %s (%u); %s", r->name, owner,
-                        has_words ? r->status_text : error_text(r->status_code), r->status_code,
+    return arena_printf(f->a, "%s; %s",
+                        failure_text(f, r, g->owner, r->status_code, r->status_text),
                         cause_text(r->verdict.cause, owner, &phrase));
 }
 
@@ -167,13 +184,13 @@ static void describe_failed(const struct finder *f, const struct fold *fold,
     item->advice = ask_why(f, fold);
 }
 
-static bool is_offline(const struct view *v, struct finding *found)
+static bool is_offline(const struct finder *f, struct finding *found)
 {
     const struct group *g = found->group;
 
     found->cause = g->why.cause;
     found->since_ms = g->since_ms;
-    return g->state == GROUP_OFFLINE && g->persistent_online && !view_group_may_still_run(v, g);
+    return g->state == GROUP_OFFLINE && g->persistent_online && !may_still_run(f, g);
 }
 
 static void describe_offline(const struct finder *f, const struct fold *fold,
@@ -196,10 +213,107 @@ static void describe_offline(const struct finder *f, const struct fold *fold,
     item->advice = ask_why(f, fold);
 }
 
-static bool has_no_failover(const struct view *v, struct finding *found)
+/* Return whether `g` is Failed, and nothing starts it before `until_ms`. */
+static bool is_given_up(const struct finder *f, const struct group *g, uint64_t until_ms)
+{
+    const struct resource *r = view_failed_resource(g);
+
+    return g->state == GROUP_FAILED && (r->retry_at_ms == 0 || r->retry_at_ms >= until_ms) &&
+           !view_group_recovers(&(struct view){.cluster = f->facts->cluster}, g);
+}
+
+/* The item lasts through each failure and restart, or no alert would ever be due. */
+static bool keeps_failing(const struct finder *f, struct finding *found)
+{
+    struct streak streak;
+
+    if (!streak_of_group(&f->streaks, found->group, f->facts->now_ms, &streak))
+        return false;
+    found->cause = CAUSE_FAILED;
+    found->since_ms = streak.first_ms;
+    found->until_ms = streak.last_ms + STREAK_QUIET_MS;
+    return !is_given_up(f, found->group, found->until_ms);
+}
+
+static void describe_failing(const struct finder *f, const struct fold *fold,
+                             struct attention_item *item)
+{
+    struct streak s = {0};
+
+    streak_of_group(&f->streaks, fold->oldest.group, f->facts->now_ms, &s);
+    const struct resource *r = cluster_resource(f->facts->cluster, s.resource);
+    const char *how = s.last != NULL ? failure_text(f, r, s.last->node, s.last->code, s.last->text)
+                                     : arena_printf(f->a, "%s failed", r->name);
+    const char *failures = arena_printf(f->a, "%u failures within %s; the last one %s ago: %s",
+                                        s.count, text_duration(f->a, s.last_ms - s.first_ms),
+                                        attention_time_since(f, s.last_ms), how);
+
+    item->detail = with_names(f, fold, failures);
+    item->text = is_one(fold)
+                     ? arena_printf(f->a, "%s keeps failing: %s", subject(f, fold), failures)
+                     : arena_printf(f->a, "%s keep failing", subject(f, fold));
+    item->does = arena_printf(f->a,
+                              "starts it again as its limits allow, and ends this warning "
+                              "after %s without a failure",
+                              text_duration(f->a, STREAK_QUIET_MS));
+    item->advice = arena_printf(f->a, "read `holdfast resource logs %s`", r->name);
+}
+
+static bool is_incomplete(const struct finder *f, struct finding *found)
+{
+    const struct group *g = found->group;
+    const struct resource *r = g->state == GROUP_PARTIAL_ONLINE ? standing_culprit(g) : NULL;
+
+    (void)f;
+    if (r == NULL)
+        return false;
+    found->cause = r->why.cause;
+    found->since_ms = r->since_ms;
+    return true;
+}
+
+/* Tell why `r`, of a group that runs in part, is not as wanted. */
+static const char *lack_in_words(const struct finder *f, const struct resource *r)
+{
+    const struct said said = {.object = OBJECT_RESOURCE,
+                              .state = resource_state_name(r->state),
+                              .cause = r->why.cause,
+                              .command = r->why.command,
+                              .node = cluster_node_name(f->facts->cluster, r->group->owner),
+                              .resource = r->name};
+    struct phrase phrase;
+    const char *what = "was never started";
+
+    if (r->state == RESOURCE_ONLINE)
+        what = r->embedded_failure ? "runs, but something within it has failed" : "waits to stop";
+    else if (resource_will_start(r))
+        what = "waits for a resource that it depends on";
+    else if (r->why.cause != CAUSE_CREATED)
+        what = arena_printf(f->a, "does not run: %s", view_cause_text(&said, &phrase));
+    return arena_printf(f->a, "%s of %s %s", r->name, r->group->name, what);
+}
+
+static void describe_incomplete(const struct finder *f, const struct fold *fold,
+                                struct attention_item *item)
+{
+    const struct resource *r = standing_culprit(fold->oldest.group);
+    const char *lack = lack_in_words(f, r);
+
+    item->detail = with_names(f, fold, lack);
+    item->text = is_one(fold) ? arena_printf(f->a, "resource %s", lack)
+                              : arena_printf(f->a, "%s run only in part", subject(f, fold));
+    item->advice = r->state != RESOURCE_OFFLINE
+                       ? ask_why(f, fold)
+                       : arena_printf(f->a,
+                                      "`holdfast resource online %s`; if it is not to run, "
+                                      "`holdfast resource offline %s`",
+                                      r->name, r->name);
+}
+
+static bool has_no_failover(const struct finder *f, struct finding *found)
 {
     found->since_ms = found->group->failovers_since_ms;
-    return group_failovers_used_up(v->cluster, found->group, &found->until_ms);
+    return group_failovers_used_up(f->facts->cluster, found->group, &found->until_ms);
 }
 
 static void describe_no_failover(const struct finder *f, const struct fold *fold,
@@ -226,11 +340,11 @@ static void describe_no_failover(const struct finder *f, const struct fold *fold
                                 ask_why(f, fold), fold->names.first[0]);
 }
 
-static bool is_queued(const struct view *v, struct finding *found)
+static bool is_queued(const struct finder *f, struct finding *found)
 {
     const struct operation *op = &found->group->operation;
 
-    (void)v;
+    (void)f;
     found->cause = op->wait;
     found->since_ms = op->since_ms;
     return op->queued;
@@ -254,6 +368,8 @@ const struct group_rule attention_group_rules[] = {
     {ATTENTION_GROUP_UNFENCED, BY_OWNER, false, is_unfenced, describe_unfenced},
     {ATTENTION_GROUP_FAILED, BY_CAUSE, true, is_failed, describe_failed},
     {ATTENTION_GROUP_OFFLINE, BY_CAUSE, false, is_offline, describe_offline},
+    {ATTENTION_GROUP_FAILING, BY_CAUSE, true, keeps_failing, describe_failing},
+    {ATTENTION_GROUP_INCOMPLETE, BY_CAUSE, true, is_incomplete, describe_incomplete},
     {ATTENTION_FAILOVERS_USED_UP, BY_OWNER, true, has_no_failover, describe_no_failover},
     {ATTENTION_GROUP_QUEUED, BY_CAUSE, false, is_queued, describe_queued},
 };

@@ -1,6 +1,7 @@
 /* What needs care on the nodes. */
 #include "base/duration.h"
 #include "node/api/attention_private.h"
+#include "node/api/standing.h"
 #include "node/api/staying.h"
 
 /* Add an item whose text is "node NAME" and then `rest`. */
@@ -63,9 +64,13 @@ static void find_exposed(const struct finder *f)
 {
     struct attention_names names = {0};
 
-    for (unsigned i = 0; i < f->facts->member_count; i++)
-        if (f->facts->members[i].exposed != NULL)
-            attention_names_add(&names, f->facts->members[i].name);
+    for (unsigned i = 0; i < f->facts->member_count; i++) {
+        const struct member_facts *m = &f->facts->members[i];
+        const struct node *n = cluster_node(f->facts->cluster, m->id);
+
+        if (m->exposed != NULL && (n == NULL || !n->witness))
+            attention_names_add(&names, m->name);
+    }
     if (names.count == 0)
         return;
     struct attention_item *item = attention_add(f, ATTENTION_EXPOSED, NULL);
@@ -123,11 +128,47 @@ static void find_down(const struct finder *f, const struct member_facts *m, cons
     if (m->trouble != NULL)
         item->text = arena_printf(f->a, "%s: %s", item->text, m->trouble);
     else if (!m->deviant && m->refused == NULL)
-        item->advice = arena_printf(f->a,
-                                    "start holdfastd there, and read its log if it ends again; if "
-                                    "it runs, mend the network to it; if it is gone for good, "
-                                    "`holdfast node evict %s`",
-                                    n->name);
+        item->advice = "start holdfastd there, and read its log if it ends again; if it runs, mend "
+                       "the network to it";
+    if (item->advice != NULL && f->facts->quorum)
+        item->advice = arena_printf(f->a, "%s; if it is gone for good, `holdfast node evict %s`",
+                                    item->advice, n->name);
+}
+
+/* Return whether `n` was only paused, and not drained. Its state cannot tell: the stop has drained
+ * it since. A drain is the usual case, and is assumed if the events are not kept any more. */
+static bool was_only_paused(const struct cluster *c, const struct node *n)
+{
+    for (unsigned i = cluster_event_count(c); i > 0; i--) {
+        const struct event *e = cluster_event(c, i - 1);
+
+        if (e->object == OBJECT_NODE && e->id == n->id && e->command == COMMAND_NODE_PAUSE)
+            return e->cause == CAUSE_PAUSED;
+    }
+    return n->drain != DRAIN_COMPLETED;
+}
+
+static void find_off(const struct finder *f, const struct member_facts *m, const struct node *n)
+{
+    const char *how = was_only_paused(f->facts->cluster, n) ? "paused" : "drained";
+
+    if (n->asked != NULL && n->asked->command == COMMAND_NODE_PAUSE)
+        how = arena_printf(f->a, "%s by %s", how, n->asked->name);
+    struct attention_item *item =
+        add(f, ATTENTION_NODE_OFF, m, arena_printf(f->a, " is off for maintenance (%s)", how));
+    item->since_ms = n->since_ms;
+    item->detail = arena_printf(f->a, "It was %s, and then stopped in order", how);
+    item->advice = "start holdfastd there";
+    if (f->facts->quorum)
+        item->advice = arena_printf(
+            f->a, "when the work is done, start holdfastd there, then `holdfast node resume %s`",
+            n->name);
+    if (attention_has_reserve(f))
+        return;
+    item->severity = SEVERITY_WARNING;
+    if (f->facts->quorum)
+        item->detail =
+            arena_printf(f->a, "%s. Until it is back, no other voter may fail", item->detail);
 }
 
 static void find_disk(const struct finder *f, const struct member_facts *m, const struct node *n)
@@ -145,9 +186,14 @@ static void find_health(const struct finder *f, const struct member_facts *m, co
 {
     bool is_down = n->state == NODE_DOWN;
     bool is_vacant = is_down && n->disk[0] == '\0';
+    /* A node that has tried to come back, and could not, is no longer off as planned. */
+    bool is_planned =
+        standing_is_off_as_planned(n) && m->trouble == NULL && m->refused == NULL && !m->deviant;
 
     if (is_vacant)
         find_vacant(f, m, n);
+    else if (is_planned)
+        find_off(f, m, n);
     else if (is_down)
         find_down(f, m, n);
     if (m->trouble == NULL)
@@ -156,6 +202,16 @@ static void find_health(const struct finder *f, const struct member_facts *m, co
         add(f, ATTENTION_NODE_TROUBLE, m, arena_printf(f->a, ": %s", m->trouble));
     if (m->aio != NULL)
         add(f, ATTENTION_NODE_AIO, m, arena_printf(f->a, ": %s", m->aio));
+}
+
+bool attention_node_owns_groups(const struct finder *f, const struct node *n)
+{
+    const struct group *g = NULL;
+
+    while ((g = cluster_next_group(f->facts->cluster, g)) != NULL)
+        if (g->owner == n->id)
+            return true;
+    return false;
 }
 
 /* Name the groups that a failed drain has left on `n`, each with its reason. */
@@ -187,9 +243,11 @@ static void find_pause(const struct finder *f, const struct member_facts *m, con
             item->advice = arena_printf(f->a, "`holdfast node resume %s` ends that", n->name);
     } else if (n->state == NODE_PAUSED) {
         item = add(f, ATTENTION_NODE_PAUSED, m, " is paused, and takes no groups");
-        item->detail = n->drain == DRAIN_COMPLETED
-                           ? "It was drained: its groups have moved away, and it is given none"
-                           : "It keeps what it runs, and is given no groups";
+        item->detail = attention_node_owns_groups(f, n)
+                           ? "It keeps what it runs, and is given no groups"
+                           : "It runs nothing, and is given no groups";
+        if (n->drain == DRAIN_COMPLETED)
+            item->title = arena_printf(f->a, "%s is drained", n->name);
         item->since_ms = n->since_ms;
         item->advice = arena_printf(f->a, "`holdfast node resume %s`", n->name);
     }

@@ -4,13 +4,13 @@
 #define HOLDFAST_NODE_API_ATTENTION_PRIVATE_H
 
 #include "node/api/attention.h"
-
-struct view;
+#include "node/api/streaks.h"
 
 struct finder {
     const struct attention_facts *facts;
     struct attention *found;
     struct arena *a; /* That of `found`. */
+    struct streaks streaks;
 };
 
 /* Add an item with the severity of its kind, for the caller to fill in. It is valid until the next
@@ -29,9 +29,13 @@ const char *attention_names_text(const struct finder *f, const struct attention_
 const char *attention_time_since(const struct finder *f, uint64_t since_ms);
 const char *attention_time_until(const struct finder *f, uint64_t until_ms);
 
-/* Give a finished item its title and actions, and make a sentence of its `detail`. A rule sets
- * `detail`, without the full stop, only if `text` would repeat the title. */
+/* Give a finished item its actions, and its title unless it has one, and make a sentence of its
+ * `detail`. A rule sets `detail`, without the full stop, only if `text` would repeat the title. */
 void attention_complete(const struct finder *f, struct attention_item *item);
+
+/* Return whether the cluster would go on after the loss of one more voter. */
+bool attention_has_reserve(const struct finder *f);
+bool attention_node_owns_groups(const struct finder *f, const struct node *n);
 
 void attention_of_cluster(const struct finder *f);
 void attention_of_nodes(const struct finder *f);
@@ -58,7 +62,7 @@ struct group_rule {
     enum { BY_OWNER, BY_CAUSE } folds;
     bool own_items; /* The oldest groups get an item each. */
     /* Return whether the rule applies to `found->group`; if so, fill in the rest of `found`. */
-    bool (*applies)(const struct view *v, struct finding *found);
+    bool (*applies)(const struct finder *f, struct finding *found);
     void (*describe)(const struct finder *f, const struct fold *fold, struct attention_item *item);
 };
 

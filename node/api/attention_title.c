@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "node/api/attention_private.h"
+#include "node/api/standing.h"
 #include "node/api/views_private.h"
 
 /* ----------------------------------------------------------------- titles */
@@ -20,6 +21,8 @@ static const struct {
     [ATTENTION_GROUP_OBSTACLE] = {"@ cannot be stopped", NULL},
     [ATTENTION_GROUP_FAILED] = {"@ has failed", "@ have failed"},
     [ATTENTION_GROUP_OFFLINE] = {"@ should run, and does not", "@ should run, and do not"},
+    [ATTENTION_GROUP_FAILING] = {"@ keeps failing", "@ keep failing"},
+    [ATTENTION_GROUP_INCOMPLETE] = {"@ runs only in part", "@ run only in part"},
     [ATTENTION_REFUSED_BY] = {"@ does not accept this node", NULL},
     [ATTENTION_NODE_DOWN] = {"@ is down", NULL},
     [ATTENTION_NODE_VACANT] = {"@ has to join anew", NULL},
@@ -33,6 +36,8 @@ static const struct {
     [ATTENTION_FENCING_FAILED] = {"@ could not be fenced", NULL},
     [ATTENTION_NO_FENCE_DEVICE] = {"@ cannot be fenced", NULL},
     [ATTENTION_CERTIFICATE] = {"@ needs a new certificate", NULL},
+    [ATTENTION_ALERTS_FAIL] = {"Alerts cannot be delivered", NULL},
+    [ATTENTION_NODE_OFF] = {"@ is off for maintenance", NULL},
     [ATTENTION_NO_RESERVE] = {"There is no vote to spare", NULL},
     [ATTENTION_NODE_DRAINING] = {"@ gives its groups away", NULL},
     [ATTENTION_NODE_PAUSED] = {"@ is paused", NULL},
@@ -82,16 +87,6 @@ static struct attention_action *offer(struct attention_item *item, const char *l
     return action;
 }
 
-static bool owns_groups(const struct cluster *c, const struct node *n)
-{
-    const struct group *g = NULL;
-
-    while ((g = cluster_next_group(c, g)) != NULL)
-        if (g->owner == n->id)
-            return true;
-    return false;
-}
-
 static void offer_for_node(const struct finder *f, struct attention_item *item,
                            const struct node *n)
 {
@@ -100,7 +95,7 @@ static void offer_for_node(const struct finder *f, struct attention_item *item,
     switch (item->kind) {
     case ATTENTION_NODE_DOWN:
     case ATTENTION_NODE_VACANT:
-        if (n->fencing.state != FENCING_UNDER_WAY && !owns_groups(f->facts->cluster, n))
+        if (n->fencing.state != FENCING_UNDER_WAY && !attention_node_owns_groups(f, n))
             offer(item, "Gone for good", "node.evict", n->name)->destructive = true;
         break;
     case ATTENTION_FENCING_BLOCKS:
@@ -140,6 +135,13 @@ static bool start_helps(const struct finder *f, const struct group *g)
            cluster_node(v.cluster, g->owner)->state != NODE_DOWN && !view_group_recovers(&v, g);
 }
 
+static void offer_for_lack(const struct finder *f, struct attention_item *item,
+                           const struct resource *r)
+{
+    if (r->state == RESOURCE_OFFLINE)
+        offer(item, arena_printf(f->a, "Start %s", r->name), "resource.online", r->name);
+}
+
 static void offer_for_group(const struct finder *f, struct attention_item *item,
                             const struct group *g)
 {
@@ -155,6 +157,8 @@ static void offer_for_group(const struct finder *f, struct attention_item *item,
         offer(item, arena_printf(f->a, "Start %s again", it), "group.online", g->name);
     else if (item->kind == ATTENTION_GROUP_OFFLINE)
         offer(item, arena_printf(f->a, "Start %s", it), "group.online", g->name);
+    else if (item->kind == ATTENTION_GROUP_INCOMPLETE)
+        offer_for_lack(f, item, standing_culprit(g));
     else if (item->kind == ATTENTION_FAILOVERS_USED_UP)
         offer(item, arena_printf(f->a, "Give %s all failovers again", it), "group.online", g->name);
 }
@@ -179,7 +183,8 @@ static void offer_for(const struct finder *f, struct attention_item *item, const
 
 void attention_complete(const struct finder *f, struct attention_item *item)
 {
-    item->title = title_of(f, item);
+    if (item->title == NULL)
+        item->title = title_of(f, item);
     item->detail = sentence_of(f, item);
     /* Buttons for a few of many objects would look like a remedy for all. */
     if (!f->facts->quorum || f->facts->read_only != NULL || item->names.count > ATTENTION_NAMES_MAX)

@@ -111,6 +111,9 @@ static void write_nodes(const struct view *v, struct sink *s)
     sink_kv_map(s, "nodes", count);
     while ((n = cluster_next_node(v->cluster, n)) != NULL)
         sink_kv_uint(s, n->name, n->state);
+    sink_kv_map(s, "maintenance", count);
+    while ((n = cluster_next_node(v->cluster, n)) != NULL)
+        sink_kv_uint(s, n->name, standing_is_off_as_planned(n));
 }
 
 static void write_operations(const struct view *v, struct sink *s)
@@ -150,7 +153,7 @@ static void write_resources(const struct view *v, struct sink *s)
         }
 }
 
-enum { CLUSTER_PAIRS = 8 };
+enum { CLUSTER_PAIRS = 9 };
 
 static void write_cluster(const struct api *a, const struct view *v, struct sink *s)
 {

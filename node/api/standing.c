@@ -55,12 +55,12 @@ static struct standing of_missing(const struct view *v, const struct group *g, s
     return (struct standing){SIGN_CRITICAL, "Offline"};
 }
 
-static bool lacks_wanted_resource(const struct group *g)
+const struct resource *standing_culprit(const struct group *g)
 {
     for (unsigned i = 0; i < g->resource_count; i++)
         if (!sign_is_as_wanted(standing_of_resource(g->resources[i], true)))
-            return true;
-    return false;
+            return g->resources[i];
+    return NULL;
 }
 
 struct standing standing_of_group(const struct view *v, const struct group *g, bool quorum,
@@ -84,7 +84,7 @@ struct standing standing_of_group(const struct view *v, const struct group *g, b
     if (g->operation.queued)
         return (struct standing){SIGN_WARNING, word_of_wait(g->operation.wait)};
     if (g->state == GROUP_PARTIAL_ONLINE)
-        return (struct standing){lacks_wanted_resource(g) ? SIGN_WARNING : SIGN_OK,
+        return (struct standing){standing_culprit(g) != NULL ? SIGN_WARNING : SIGN_OK,
                                  "Partly online"};
     return g->state == GROUP_ONLINE ? (struct standing){SIGN_OK, "Online"}
                                     : (struct standing){SIGN_OFF, "Offline, as wanted"};
@@ -105,12 +105,20 @@ enum sign standing_of_resource(const struct resource *r, bool quorum)
     return state == RESOURCE_OFFLINE ? SIGN_WARNING : SIGN_BUSY;
 }
 
+bool standing_is_off_as_planned(const struct node *n)
+{
+    return n->state == NODE_DOWN && n->paused && n->why.cause == CAUSE_NODE_STOPPED &&
+           n->disk[0] != '\0';
+}
+
 struct standing standing_of_node(const struct node *n)
 {
     if (n->fencing.state == FENCING_UNDER_WAY)
         return (struct standing){SIGN_CRITICAL, "being fenced"};
     if (n->state == NODE_DOWN && n->why.cause == CAUSE_JOINED)
         return (struct standing){SIGN_BUSY, "joining"};
+    if (standing_is_off_as_planned(n))
+        return (struct standing){SIGN_OFF, "off for maintenance"};
     if (n->state == NODE_DOWN)
         return (struct standing){SIGN_CRITICAL, "Down"};
     if (n->leaving)
@@ -121,6 +129,8 @@ struct standing standing_of_node(const struct node *n)
         return (struct standing){SIGN_WARNING, "in quarantine"};
     if (n->log != LOG_CURRENT || n->disk_low)
         return (struct standing){SIGN_WARNING, "disk full or slow"};
+    if (n->state == NODE_PAUSED && n->drain == DRAIN_COMPLETED)
+        return (struct standing){SIGN_OFF, "drained: runs nothing"};
     if (n->state == NODE_PAUSED)
         return (struct standing){n->drain == DRAIN_FAILED ? SIGN_WARNING : SIGN_OFF, "Paused"};
     return (struct standing){SIGN_OK, "Up"};

@@ -15,6 +15,10 @@ struct standing {
 struct standing standing_of_group(const struct view *v, const struct group *g, bool quorum,
                                   struct arena *a);
 enum sign standing_of_resource(const struct resource *r, bool quorum);
+/* Get the first resource of `g` that is not as wanted; NULL: all are. */
+const struct resource *standing_culprit(const struct group *g);
+/* Return whether `n` is off for maintenance: it was paused, and then stopped in order. */
+bool standing_is_off_as_planned(const struct node *n);
 /* Only for a cluster with a quorum. */
 struct standing standing_of_node(const struct node *n);
 

@@ -163,26 +163,32 @@ static struct standing of_groups(struct overview *o, enum sign sign, unsigned co
                                                 count == 1 ? one : many)};
 }
 
-/* Get the worst item that is not about groups, if it is at least as bad as `severity`. The marks of
- * groups tell more than their items: a group that is being restarted has an item, too. */
+/* The marks of groups tell more than their items: a group that is being restarted has an item, too.
+ * But a group that keeps failing looks well most of the time. */
+static bool is_told_by_marks(enum attention_kind kind)
+{
+    return attention_kind_info(kind)->object == OBJECT_GROUP && kind != ATTENTION_GROUP_FAILING;
+}
+
+/* Get the worst item that no mark of a group tells, if it is at least as bad as `severity`. */
 static const struct attention_item *worst_item(const struct overview *o, enum severity severity)
 {
     for (unsigned i = 0; i < o->attention.count; i++) {
         const struct attention_item *item = &o->attention.items[i];
 
-        if (item->severity <= severity && attention_kind_info(item->kind)->object != OBJECT_GROUP)
+        if (item->severity <= severity && !is_told_by_marks(item->kind) &&
+            item->kind != ATTENTION_NODE_DOWN)
             return item;
     }
     return NULL;
 }
 
-static struct standing verdict_of(struct overview *o)
+/* Judge all but the nodes that are down. */
+static struct standing worst_matter(struct overview *o)
 {
     const unsigned *signs = o->signs;
     const struct attention_item *item;
 
-    if (!o->facts.quorum)
-        return (struct standing){SIGN_CRITICAL, "There is no majority: nothing may run"};
     if (signs[SIGN_CRITICAL] > o->failed)
         return of_groups(o, SIGN_CRITICAL, signs[SIGN_CRITICAL], "does not run", "do not run");
     if (o->failed > 0)
@@ -197,6 +203,31 @@ static struct standing verdict_of(struct overview *o)
     if (signs[SIGN_BUSY] > 0)
         return of_groups(o, SIGN_BUSY, signs[SIGN_BUSY], "is changing", "are changing");
     return (struct standing){SIGN_OK, "All is well"};
+}
+
+/* Get "n1 is down" or "2 nodes are down"; NULL: none is, unless for maintenance. */
+static const char *nodes_down(struct overview *o)
+{
+    const char *title = NULL;
+    unsigned count = 0;
+
+    for (unsigned i = 0; i < o->attention.count; i++)
+        if (o->attention.items[i].kind == ATTENTION_NODE_DOWN && count++ == 0)
+            title = o->attention.items[i].title;
+    return count > 1 ? arena_printf(&o->arena, "%u nodes are down", count) : title;
+}
+
+static struct standing verdict_of(struct overview *o)
+{
+    if (!o->facts.quorum)
+        return (struct standing){SIGN_CRITICAL, "There is no majority: nothing may run"};
+    const struct standing worst = worst_matter(o);
+    const char *down = nodes_down(o);
+    if (down == NULL)
+        return worst;
+    if (worst.sign != SIGN_CRITICAL && worst.sign != SIGN_WARNING)
+        return (struct standing){SIGN_WARNING, down};
+    return (struct standing){worst.sign, arena_printf(&o->arena, "%s, and %s", worst.word, down)};
 }
 
 /* ---------------------------------------------------------------- writing */
@@ -214,7 +245,9 @@ static void write_tile(const struct overview *o, const struct tile *t, struct si
         return;
     sink_kv_array(s, "resources", g->resource_count);
     for (unsigned i = 0; i < g->resource_count; i++) {
-        sink_map(s, 2);
+        sink_map(s, 2u + g->resources[i]->maintenance);
+        if (g->resources[i]->maintenance)
+            sink_kv_bool(s, "maintenance", true);
         sink_kv_str(s, "name", g->resources[i]->name);
         sink_kv_str(s, "mark", sign_name(standing_of_resource(g->resources[i], o->facts.quorum)));
     }
@@ -234,7 +267,7 @@ static void write_cards(const struct overview *o, uint32_t leader, struct sink *
         const struct card *card = &o->cards[i];
         const struct node *n = card->node;
 
-        sink_map(s, 8);
+        sink_map(s, 10);
         sink_kv_str(s, "name", card->name);
         sink_kv_str(s, "mark", sign_name(card->standing.sign));
         sink_kv_str(s, "word", card->standing.word);
@@ -242,6 +275,8 @@ static void write_cards(const struct overview *o, uint32_t leader, struct sink *
         sink_kv_bool(s, "leader", card->id == leader);
         sink_kv_bool(s, "witness", n != NULL && n->witness);
         sink_kv_bool(s, "paused", n != NULL && n->paused);
+        sink_kv_bool(s, "down", n != NULL && o->facts.quorum && n->state == NODE_DOWN);
+        sink_kv_bool(s, "votes", o->facts.members[i].votes);
         write_tiles(o, "groups", i, s);
     }
 }

@@ -190,6 +190,57 @@ Test(attention, a_drain_ends_in_a_pause_or_fails)
     expect_advice("drain-failed:1", "node a could not be drained", "`holdfast why a`");
 }
 
+static void stop_in_order(uint32_t id)
+{
+    uint64_t incarnation = care_node(&t, id)->incarnation;
+
+    care_apply(&t,
+               &(struct command){.kind = COMMAND_NODE_LEAVING, .node_leaving = {id, incarnation}});
+    care_apply(&t, &(struct command){.kind = COMMAND_NODE_DOWN,
+                                     .node_down = {.node = id,
+                                                   .incarnation = incarnation,
+                                                   .renewed_seq = UINT64_MAX,
+                                                   .cause = CAUSE_NODE_STOPPED}});
+}
+
+Test(attention, planned_maintenance_is_a_warning_only_without_a_reserve)
+{
+    begin_anew(5, LEVEL_MAX);
+    care_apply(&t, &(struct command){.kind = COMMAND_NODE_PAUSE, .name = "a", .pause.drain = true});
+    cr_expect_str_eq(care_find(&t, "node-paused:1")->title, "a is drained");
+    stop_in_order(A);
+    care_expect_keys(&t, "node-off:1");
+    const struct attention_item *off =
+        care_expect(&t, "node-off:1", "off for maintenance (drained");
+    cr_expect(off->severity == SEVERITY_NOTICE && off->action_count == 0);
+    cr_expect_null(strstr(off->advice, "evict"));
+    care_apply(&t, &(struct command){.kind = COMMAND_NODE_PAUSE, .name = "b"});
+    stop_in_order(B);
+    cr_expect_eq(care_expect(&t, "node-off:2", "(paused")->severity, SEVERITY_WARNING);
+    care_node_up(&t, A);
+    cr_expect_str_eq(care_find(&t, "node-paused:1")->detail,
+                     "It runs nothing, and is given no groups.");
+}
+
+Test(attention, a_stop_without_a_pause_and_the_loss_of_a_drained_node_are_not_planned)
+{
+    begin_anew(5, LEVEL_MAX);
+    stop_in_order(A);
+    care_apply(&t, &(struct command){.kind = COMMAND_NODE_PAUSE, .name = "b", .pause.drain = true});
+    care_node_lost(&t, B);
+    care_expect_keys(&t, "node-down:1 node-down:2 no-reserve");
+}
+
+Test(attention, without_a_quorum_no_advice_needs_one)
+{
+    care_apply(&t, &(struct command){.kind = COMMAND_NODE_PAUSE, .name = "b"});
+    care_node_lost(&t, C);
+    expect_advice("node-down:3", "", "node evict c");
+    t.facts.quorum = false;
+    cr_expect_null(strstr(care_find(&t, "node-down:3")->advice, "evict"));
+    cr_expect_null(care_find(&t, "node-paused:2")->advice);
+}
+
 Test(attention, a_node_that_stops_is_not_to_be_resumed)
 {
     care_group(&t, "g", NULL, 0);
@@ -249,4 +300,6 @@ Test(attention, one_item_names_all_exposed_nodes)
     t.members[0].exposed = t.members[2].exposed = "no namespaces";
     care_expect_keys(&t, "exposed");
     expect_advice("exposed", "if all of Holdfast is killed on a, c", "`holdfast why a`");
+    care_node(&t, A)->witness = true;
+    expect_advice("exposed", "is killed on c", "`holdfast why c`");
 }

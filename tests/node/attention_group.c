@@ -1,7 +1,11 @@
 /* What needs care in groups, and how many groups become few items. */
 #include <criterion/criterion.h>
 #include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
 
+#include "node/api/standing.h"
+#include "node/api/streaks.h"
 #include "tests/node/attention_stage.h"
 
 static struct care t;
@@ -143,6 +147,156 @@ Test(attention_group, the_next_failure_is_the_last)
     care_expect(&t, key_of("failovers-used-up", "db"),
                 "group db has had 2 failovers within 60 min, as many as FailoverThreshold allows: "
                 "if it fails again within 5 h and");
+}
+
+/* Let the resource fail after 12 s, and come up again. */
+static void crash(const char *name)
+{
+    t.facts.now_ms += 12000;
+    care_report(&t, name, REPORT_FAILED, "exited with status 1");
+    t.facts.now_ms += 1000;
+    order(COMMAND_TICK, NULL);
+    care_report(&t, name, REPORT_ONLINE, NULL);
+}
+
+Test(attention_group, a_crash_loop_is_a_warning_until_a_quiet_time_has_passed)
+{
+    care_group(&t, "job", "RestartPeriod", 5000); /* The state counts each restart as the first. */
+    crash("job");
+    crash("job");
+    care_expect_keys(&t, "");
+    crash("job");
+    const char *key = key_of("group-failing", "job");
+    const struct attention_item *item = care_expect(
+        &t, key, "3 failures within 26 s; the last one 1.0 s ago: job failed on a: exited with");
+    cr_expect_str_eq(item->title, "job keeps failing");
+    cr_expect_eq(item->severity, SEVERITY_WARNING);
+    t.facts.now_ms = item->until_ms - 1;
+    care_expect_keys(&t, key);
+    t.facts.now_ms++;
+    care_expect_keys(&t, "");
+    crash("job");
+    care_expect_keys(&t, "");
+}
+
+Test(attention_group, a_crash_loop_outlasts_its_events_and_each_failure)
+{
+    care_group(&t, "job", "RestartThreshold", 100);
+    for (unsigned i = 0; i < 4; i++)
+        crash("job");
+    for (unsigned i = 0; i < 200; i++)
+        care_group(&t, numbered(i), NULL, 0);
+    care_expect(&t, key_of("group-failing", "job"), "4 failures within 39 s");
+    care_report(&t, "job", REPORT_FAILED, NULL);
+    care_expect(&t, key_of("group-failing", "job"), "5 failures");
+}
+
+Test(attention_group, a_group_that_was_given_up_and_started_anew_has_a_clean_record)
+{
+    care_group(&t, "job", "RestartThreshold", 0);
+    crash("job");
+    crash("job");
+    care_report(&t, "job", REPORT_FAILED, NULL);
+    care_expect_keys(&t, key_of("group-failed", "job"));
+    order(COMMAND_GROUP_ONLINE, "job");
+    care_report(&t, "job", REPORT_ONLINE, NULL);
+    care_expect_keys(&t, "");
+}
+
+Test(attention_group, a_resource_that_was_added_to_a_running_group_is_to_be_started)
+{
+    care_group(&t, "db", NULL, 0);
+    care_apply(&t, &(struct command){.kind = COMMAND_RESOURCE_CREATE,
+                                     .name = "backup",
+                                     .settings = {.group = "db", .type = "Dummy"}});
+    const struct attention_item *item =
+        care_expect(&t, key_of("group-incomplete", "db"), "backup of db was never started");
+    cr_assert_eq(item->action_count, 1u);
+    cr_expect_str_eq(item->actions[0].method, "resource.online");
+    cr_expect_str_eq(item->actions[0].name, "backup");
+    order(COMMAND_RESOURCE_OFFLINE, "backup");
+    care_expect_keys(&t, "");
+}
+
+/* Give a random order about the group "g", its resources or a node. The cluster may refuse it. */
+static void order_at_random(unsigned *seed)
+{
+    static const char *const resources[] = {"g", "r", "s"}, *const nodes[] = {"a", "b", "c"};
+    const unsigned pick = (unsigned)rand_r(seed) % 3, coin = (unsigned)rand_r(seed) % 2;
+    const char *resource = resources[pick];
+    const struct command orders[] = {
+        {.kind = COMMAND_RESOURCE_CREATE,
+         .name = resource,
+         .settings = {.group = "g", .type = "Dummy"}},
+        {.kind = COMMAND_RESOURCE_DELETE, .name = resource},
+        {.kind = coin ? COMMAND_RESOURCE_ONLINE : COMMAND_RESOURCE_OFFLINE, .name = resource},
+        {.kind = COMMAND_RESOURCE_MAINTENANCE, .name = resource, .maintenance.on = coin},
+        {.kind = coin ? COMMAND_GROUP_ONLINE : COMMAND_GROUP_OFFLINE, .name = "g"},
+        {.kind = COMMAND_GROUP_MOVE, .name = "g", .operate.flags = GROUP_MOVE_QUEUE_ENABLED},
+        {.kind = COMMAND_NODE_PAUSE, .name = nodes[pick], .pause.drain = coin},
+        {.kind = COMMAND_NODE_RESUME, .name = nodes[pick]},
+    };
+    struct reply reply;
+
+    cluster_apply(t.cluster, t.facts.now_ms, &orders[(unsigned)rand_r(seed) % 8], &reply);
+}
+
+/* Let a node come or go, or let the resources go on; some fail. */
+static void happen_at_random(unsigned *seed)
+{
+    const struct group *g = cluster_group_by_name(t.cluster, "g");
+    const uint32_t node = A + (uint32_t)rand_r(seed) % 3;
+
+    if (care_node(&t, node)->state == NODE_DOWN)
+        care_node_up(&t, node);
+    else if (rand_r(seed) % 20 == 0)
+        care_node_lost(&t, node);
+    for (unsigned i = 0; i < g->resource_count && care_node(&t, g->owner)->state != NODE_DOWN;
+         i++) {
+        const struct resource *r = g->resources[i];
+
+        if (r->state == RESOURCE_ONLINE_PENDING)
+            care_report(&t, r->name, REPORT_ONLINE, NULL);
+        else if (r->state == RESOURCE_OFFLINE_PENDING)
+            care_report(&t, r->name, REPORT_OFFLINE, NULL);
+        else if (r->state == RESOURCE_ONLINE && rand_r(seed) % 8 == 0)
+            care_report(&t, r->name, rand_r(seed) % 2 ? REPORT_FAILED : REPORT_LOCKED, NULL);
+    }
+}
+
+static bool has_group_item(void)
+{
+    care_find(&t, "");
+    for (unsigned i = 0; i < t.found.count; i++) {
+        enum attention_kind kind = t.found.items[i].kind;
+
+        /* These two are also there while the group is as wanted. */
+        if (attention_kind_info(kind)->object == OBJECT_GROUP && kind != ATTENTION_GROUP_FAILING &&
+            kind != ATTENTION_FAILOVERS_USED_UP)
+            return true;
+    }
+    return false;
+}
+
+Test(attention_group, each_group_with_a_bad_mark_has_an_item)
+{
+    const struct view v = {.cluster = t.cluster};
+    unsigned seed = 1, bad = 0;
+
+    care_group(&t, "g", NULL, 0);
+    for (unsigned step = 0; step < 10000; step++) {
+        struct arena a = {0};
+
+        t.facts.now_ms += 60000;
+        (step % 2 == 0 ? order_at_random : happen_at_random)(&seed);
+        struct standing s = standing_of_group(&v, cluster_group_by_name(t.cluster, "g"), true, &a);
+        if (s.sign == SIGN_CRITICAL || s.sign == SIGN_WARNING) {
+            bad++;
+            cr_assert(has_group_item(), "step %u: %s", step, s.word);
+        }
+        arena_release(&a);
+    }
+    cr_expect_gt(bad, 500u, "%u", bad);
 }
 
 Test(attention_group, a_queued_operation_says_what_it_waits_for)
