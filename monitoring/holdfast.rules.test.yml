@@ -119,3 +119,35 @@ tests:
           - {value: 1, labels: '{alertname="HoldfastDaemonDown",job="holdfast",instance="b",severity="warning"}'}
           - {value: 1, labels: '{alertname="HoldfastOperationStuck",job="holdfast",severity="warning"}'}
           - {value: 1, labels: '{alertname="HoldfastDiskLow",job="holdfast",instance="a",severity="warning"}'}
+
+  - name: a node that is off for maintenance raises nothing, and hides no other node
+    interval: 1m
+    input_series:
+      - {series: 'holdfast_node_up{job="holdfast",instance="a",node="n2"}', values: '0+0x9'}
+      - {series: 'holdfast_node_up{job="holdfast",instance="a",node="n3"}', values: '0+0x9'}
+      - {series: 'holdfast_node_off_for_maintenance{job="holdfast",instance="a",node="n2"}', values: 1x9}
+      - {series: 'holdfast_node_off_for_maintenance{job="holdfast",instance="a",node="n3"}', values: '0+0x9'}
+      - {series: 'holdfast_attention_items{job="holdfast",instance="a",kind="node-off",severity="warning"}', values: 1x9}
+      - {series: 'holdfast_daemon_up{job="holdfast",instance="b"}', values: '0+0x9'}
+      - {series: 'holdfast_daemon_up{job="holdfast",instance="c"}', values: '0+0x9'}
+      - {series: 'holdfast_web_info{job="holdfast",instance="b",node="n2"}', values: 1x9}
+      - {series: 'holdfast_web_info{job="holdfast",instance="c",node="n3"}', values: 1x9}
+    promql_expr_test:
+      - eval_time: 8m
+        expr: *firing
+        exp_samples:
+          - {value: 1, labels: '{alertname="HoldfastNodeDown",job="holdfast",node="n3",severity="warning"}'}
+          - {value: 1, labels: '{alertname="HoldfastDaemonDown",job="holdfast",instance="c",severity="warning"}'}
+
+  - name: a program that fails to deliver is a warning for half an hour
+    interval: 1m
+    input_series:
+      - {series: 'holdfast_web_alert_runs_total{job="holdfast",instance="a",result="failed"}', values: 0x4 1x40}
+      - {series: 'holdfast_web_alert_runs_total{job="holdfast",instance="b",result="delivered"}', values: 0+1x45}
+    promql_expr_test:
+      - {eval_time: 4m, expr: *firing}
+      - eval_time: 6m
+        expr: *firing
+        exp_samples:
+          - {value: 1, labels: '{alertname="HoldfastAlertsFail",job="holdfast",instance="a",severity="warning"}'}
+      - {eval_time: 40m, expr: *firing}

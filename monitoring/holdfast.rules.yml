@@ -30,8 +30,11 @@ groups:
           summary: "{{ $labels.job }} takes no changes, because disks are full"
           action: holdfast cluster status
 
+      # Planned maintenance raises only HoldfastNoReserve, if it takes the last vote to spare.
       - alert: HoldfastNodeDown
-        expr: max by (job, node) (holdfast_node_up) == 0
+        expr: >-
+          max by (job, node) (holdfast_node_up) == 0
+          unless on (job, node) holdfast_node_off_for_maintenance == 1
         for: 2m
         labels: {severity: warning}
         annotations:
@@ -51,7 +54,7 @@ groups:
       - alert: HoldfastNeedsCare
         expr: >-
           max by (job, kind, severity) (holdfast_attention_items{severity!="notice",
-          kind!~"no-quorum|read-only|node-down|group-failed|group-offline"}) > 0
+          kind!~"no-quorum|read-only|node-down|node-off|group-failed|group-offline|group-incomplete|alerts-fail"}) > 0
         for: 5m
         annotations:
           summary: "{{ $labels.job }} needs care: {{ $labels.kind }}"
@@ -86,12 +89,21 @@ groups:
   - name: holdfast-nodes
     rules:
       - alert: HoldfastDaemonDown
-        expr: holdfast_daemon_up == 0
+        expr: >-
+          holdfast_daemon_up == 0 unless on (job, instance)
+          (holdfast_web_info and on (job, node) holdfast_node_off_for_maintenance == 1)
         for: 1m
         labels: {severity: warning}
         annotations:
           summary: holdfastd on {{ $labels.instance }} is dead or hangs
           action: systemctl status holdfastd
+
+      - alert: HoldfastAlertsFail
+        expr: sum by (job, instance) (increase(holdfast_web_alert_runs_total{result="failed"}[30m])) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: A program of alert.d on {{ $labels.instance }} has failed to deliver an alert
+          action: journalctl -u holdfast-web
 
       # An election alone may use up three quarters of a lease once.
       - alert: HoldfastLeaseTight

@@ -14,6 +14,7 @@
 #include "base/log.h"
 #include "base/memory.h"
 #include "web/certificate.h"
+#include "web/file.h"
 
 #define DAY_S ((time_t)24 * 3600)
 
@@ -137,23 +138,6 @@ static int make_pem(const struct names *names, struct bytes *out)
     return rc;
 }
 
-static bool store(const char *path, const struct bytes *pem)
-{
-    char *draft = xasprintf("%s.XXXXXX", path);
-    int fd = mkostemp(draft, O_CLOEXEC);
-    bool stored = fd >= 0 && write(fd, pem->data, pem->len) == (ssize_t)pem->len &&
-                  fsync(fd) == 0 && rename(draft, path) == 0;
-
-    if (!stored) {
-        log_error("web", "%s cannot be written: %s", path, strerror(errno));
-        unlink(draft);
-    }
-    if (fd >= 0)
-        close(fd);
-    free(draft);
-    return stored;
-}
-
 bool certificate_own_provide(const char *path, const struct names *names)
 {
     struct bytes pem = BYTES_INIT;
@@ -161,7 +145,7 @@ bool certificate_own_provide(const char *path, const struct names *names)
     if (still_fits(path, names))
         return true;
     int rc = make_pem(names, &pem);
-    bool made = rc >= 0 && store(path, &pem);
+    bool made = rc >= 0 && file_replace(path, &pem);
     if (rc < 0)
         log_error("web", "no certificate can be made: %s", gnutls_strerror(rc));
     if (made)

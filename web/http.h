@@ -54,6 +54,8 @@ const char *http_query(const struct exchange *x, const char *name);
 /* Percent-decode `len` bytes, such as one segment of the path. Returns NULL if an escape is
  * malformed or stands for NUL. */
 char *http_decode(struct arena *a, const char *text, size_t len);
+/* Percent-encode all but letters, digits and "-._~". */
+char *http_encode(struct arena *a, const char *text);
 /* Get the body as a value; an empty body is an empty map. If the body is not JSON within the limits
  * of web/json.h, answer with 400 and return NULL. */
 const struct value *http_body_json(struct exchange *x);

@@ -1,4 +1,5 @@
 #include <ctype.h>
+#include <stdio.h>
 #include <stdlib.h>
 
 #include "base/error.h"
@@ -26,6 +27,18 @@ const char *http_query(const struct exchange *x, const char *name)
         if (strcmp(x->query[i].name, name) == 0)
             return x->query[i].value;
     return NULL;
+}
+
+char *http_encode(struct arena *a, const char *text)
+{
+    char *encoded = arena_alloc(a, 3 * strlen(text) + 1), *end = encoded;
+
+    for (const char *at = text; *at != '\0'; at++) {
+        bool is_plain = isalnum((unsigned char)*at) || strchr("-._~", *at) != NULL;
+
+        end += snprintf(end, 4, is_plain ? "%c" : "%%%02X", (unsigned char)*at);
+    }
+    return encoded;
 }
 
 char *http_decode(struct arena *a, const char *text, size_t len)

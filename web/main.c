@@ -103,11 +103,11 @@ static int run_parts(struct web *web, struct door *door, struct certificate *cer
         return EXIT_FAILURE;
     web->link = link_new(web->config->socket);
     web->changes = changes_new(web->link);
+    web->alerts = alerts_new(web);
 
-    struct alerts *alerts = alerts_new(web);
     int status = serve(web, door, certificate, signals);
 
-    alerts_free(alerts);
+    alerts_free(web->alerts);
     changes_free(web->changes);
     link_free(web->link);
     web_login_free(web->login);

@@ -9,6 +9,7 @@ struct web {
     struct link *link;               /* web/link.h */
     struct web_login *login;         /* web/login/login.h */
     struct changes *changes;         /* web/changes.h */
+    struct alerts *alerts;           /* web/alerts/alerts.h */
 };
 
 #endif

@@ -7,6 +7,7 @@ import http.server
 import json
 import os
 import pathlib
+import re
 import subprocess
 import threading
 
@@ -80,6 +81,12 @@ def ledger(cluster):
     cluster.cli("n1", "registry", "delete", "Holdfast")
 
 
+def care(cluster, kind):
+    """The first item of `kind` that needs care, or None."""
+    with contextlib.closing(cluster.rpc("n1")) as rpc:
+        return next((i for i in rpc.call("cluster.attention")["items"] if i["kind"] == kind), None)
+
+
 def states(box, name):
     return [m["state"] for m in box.told(names=[name])]
 
@@ -98,7 +105,9 @@ def test_three_nodes_tell_each_beginning_and_end_once_and_one_at_a_time(cluster,
     assert (first["kind"], first["severity"], first["cluster"]) == \
         ("group-failed", "critical", cluster.rpc("n1").call("cluster.get")["name"])
     assert first["id"] == last["id"] and "a<b>" in first["title"] and first["advice"]
-    assert first["url"].startswith("https://127.0.0.1:") and "-job failed on n" in first["detail"]
+    assert re.fullmatch(r"https://127.0.0.1:\d+/#why=group:a%3Cb%3E", first["url"])
+    assert "-job failed on n" in first["detail"] and first["detail"][:-1] in first["text"]
+    assert last["text"] == first["text"]
 
 
 def test_another_node_goes_on_for_one_that_dies_while_it_tells(cluster, box, tmp_path):
@@ -124,10 +133,40 @@ def test_an_alert_that_no_program_takes_is_tried_again_and_others_pass_it(cluste
             box.wait(names=["passes"])
             wait_for(lambda: "exited with status 3: no route to host" in web.log.read_text())
             assert not states(box, "stuck")
+            assert "on n1" in wait_for(lambda: care(cluster, "alerts-fail"))["advice"]
+            assert re.search(r'alert_runs_total\{result="failed"\} [1-9]', web.get("/metrics").text)
             (tmp_path / "mended").touch()
             box.wait(names=["stuck"], state="begins")
         box.wait(names=["stuck"], state="ends")
         box.wait(names=["passes"], state="ends")
+        wait_for(lambda: not care(cluster, "alerts-fail"))
+    assert not box.told(kind="alerts-fail")
+
+
+def test_an_end_is_not_told_if_its_beginning_never_arrived(cluster, box):
+    box.program("note", f"[ $HOLDFAST_STATE = ends ] && {box.note}")
+    with box.web(cluster, "n1"):
+        with failed(cluster, "unheard"):
+            wait_for(lambda: care(cluster, "alerts-fail"))
+        wait_for(lambda: not care(cluster, "alerts-fail"))
+    assert not states(box, "unheard")
+
+
+def test_a_crash_loop_is_an_alert_and_the_verdict(cluster, box):
+    box.program("note", box.note)
+    cluster.cli("n1", "group", "create", "loop")
+    cluster.cli("n1", "resource", "create", "loop/looping", "--type", "process",
+                "CommandLine=sleep 0.2; exit 1", "RestartThreshold=1000", "RestartDelay=0")
+    with box.web(cluster, "n1"), contextlib.closing(cluster.rpc("n1")) as rpc:
+        try:
+            cluster.cli("n1", "group", "online", "loop")
+            assert "exited with status 1" in box.wait(title="loop keeps failing")["text"]
+            wait_for(lambda: rpc.call("cluster.overview")["verdict"] ==
+                     {"mark": "warning", "text": "loop keeps failing"})
+        finally:
+            wait_for(lambda: cluster.cli("n1", "group", "offline", "loop", "--wait",
+                                         check=False).returncode == 0)
+        box.wait(title="loop keeps failing", state="ends")
 
 
 def test_what_is_over_within_the_delay_or_only_a_notice_is_not_told(cluster, box, tmp_path):
@@ -144,21 +183,42 @@ def test_what_is_over_within_the_delay_or_only_a_notice_is_not_told(cluster, box
         box.wait(kind="node-paused", state="ends")
 
 
+def check_planned_maintenance(box, cluster, webs):
+    cluster.cli("n1", "node", "pause", "n2", "--drain", "--wait")
+    wait_for((webs["n2"].dir / "drained").exists)
+    cluster.script("stop", "n2")
+    webs["n2"].stop()
+    webs["n2"].start()
+    off = box.wait(kind="node-off", severity="warning")
+    assert off["text"].startswith("node n2 is off for maintenance (drained by ")
+    wait_for(lambda: 'off_for_maintenance{node="n2"} 1' in webs["n1"].get("/metrics").text)
+    cluster.script("start", "n2")
+    box.wait(kind="node-off", state="ends")
+    assert not box.told(kind="daemon-gone", node="n2")
+    wait_for(lambda: cluster.cli("n1", "node", "resume", "n2", check=False).returncode == 0)
+    wait_for(lambda: not (webs["n2"].dir / "drained").exists())
+
+
 def test_without_a_majority_each_node_tells_for_itself_and_nothing_seems_over(box):
     box.program("note", box.note)
-    with WebCluster(lease_ms=None) as cluster, tellers(box, cluster, ("n1", "n2")):
+    with WebCluster(lease_ms=None) as cluster, tellers(box, cluster, ("n1", "n2")) as webs:
+        check_planned_maintenance(box, cluster, webs)
         with failed(cluster, "db"):
             box.wait(names=["db"])
             cluster.script("kill", "n3")
             box.wait(kind="node-down", names=["n3"])
+            wait_for(lambda: "1 group has failed, and n3 is down" ==
+                     webs["n1"].get("/api/v1/overview").json.get("verdict", {}).get("text"))
             cluster.script("kill", "n2")
-            box.wait(kind="no-quorum", node="n1")
+            lost = box.wait(kind="no-quorum", node="n1")["id"]
             assert "n2" in box.wait(kind="daemon-gone", node="n2")["title"]
             assert not box.told(kind="node-down", names=["n3"], state="ends")
+            webs["n1"].stop()  # The end is told after a reboot, too.
             cluster.script("start", "n2")
             cluster.script("start", "n3")
+            webs["n1"].start()
             box.wait(kind="daemon-gone", node="n2", state="ends")
-            box.wait(kind="no-quorum", node="n1", state="ends")
+            box.wait(id=lost, state="ends")
             box.wait(kind="node-down", names=["n3"], state="ends")
 
 

@@ -5,6 +5,7 @@
 #include <semaphore.h>
 #include <stdlib.h>
 #include <time.h>
+#include <unistd.h>
 
 #include "base/clock.h"
 #include "base/error.h"
@@ -17,6 +18,7 @@
 #include "web/alerts/programs.h"
 #include "web/alerts/schedule.h"
 #include "web/config.h"
+#include "web/file.h"
 
 enum {
     LOOK_MS_MIN = 50,
@@ -29,12 +31,17 @@ struct alerts {
     pthread_t thread;
     atomic_bool stop;
     sem_t wake;
+    atomic_uint_least64_t runs[2]; /* Of programs: those that failed, and the others. */
     /* The rest is the thread's. */
     struct schedule schedule;
     struct look_memory memory;
     /* Alerts told by this node alone, as the ledger could not be written: a map from key to
      * message, in MessagePack. */
     struct bytes own_told;
+    /* Files that keep `own_told` and `memory.is_drained` over a restart: an outage or a maintenance
+     * often includes one. The second file is empty, and exists while the node is drained. */
+    char *told_path, *drained_path;
+    bool has_drained_file;
     uint64_t turn_number, turn_since_ms; /* The last turn that was read, and when first. */
     char *complaint;                     /* The last one in the log. */
 };
@@ -93,7 +100,8 @@ static void read_told(struct round *r)
     else if (error_is_transient(code))
         look_narrow(&r->look, &r->arena);
     if (a->own_told.len > 0 &&
-        msgpack_read(a->own_told.data, a->own_told.len, &r->arena, &own) == 0)
+        msgpack_read(a->own_told.data, a->own_told.len, &r->arena, &own) == 0 &&
+        own->type == VALUE_MAP)
         r->own_told = *own;
     /* Of a key that both have, the own entry counts: tell() changes only that one. */
     told_add(r, &r->own_told);
@@ -114,6 +122,7 @@ static void own_told_set(struct round *r, const char *key, const struct value *m
     bytes_clear(&r->alerts->own_told);
     msgpack_sink_init(&m, &r->alerts->own_told);
     sink_value(&m.sink, &kept);
+    file_replace(r->alerts->told_path, &r->alerts->own_told);
 }
 
 /* An item that only other nodes may be able to see is ended by the node that told it, or for one
@@ -148,14 +157,25 @@ static struct value due_message(struct round *r, const struct due *due)
 static const struct value *deliver(struct round *r, const struct due *due,
                                    const struct value *message, struct value *room)
 {
-    unsigned took = programs_tell(&r->programs, message);
-    bool delivered = r->alerts->stop ? took == r->programs.count : took > 0;
+    struct alerts *a = r->alerts;
 
-    if (!delivered)
-        schedule_put_off(&r->alerts->schedule, due->key, clock_boot_ms());
-    if (due->item == NULL)
-        return delivered ? NULL : due->told;
-    *room = message_marked(&r->arena, message, delivered);
+    /* Nobody waits for the end of an alert whose beginning has not arrived. */
+    if (due->item == NULL && value_is_true(due->told, "failed") &&
+        !value_is_true(due->told, "delivered"))
+        return NULL;
+    unsigned took = programs_tell(&r->programs, message);
+    bool is_cut_short = a->stop, delivered = is_cut_short ? took == r->programs.count : took > 0;
+    a->runs[true] += took;
+    a->runs[false] += r->programs.count - took;
+    if (delivered && due->item == NULL)
+        return NULL;
+    if (delivered) {
+        *room = message_marked(&r->arena, message, "delivered", true);
+        return room;
+    }
+    schedule_put_off(&a->schedule, due->key, clock_boot_ms());
+    *room =
+        message_marked(&r->arena, due->item != NULL ? message : due->told, "failed", !is_cut_short);
     return room;
 }
 
@@ -169,9 +189,9 @@ static uint32_t tell_for_all(struct round *r, const struct due *due, const struc
 {
     struct link *link = r->alerts->web->link;
     uint64_t hold_ms = (uint64_t)r->programs.count * r->programs.limit_ms + TURN_SPARE_MS;
-    struct value pending = message_marked(&r->arena, message, false), room;
+    struct value room;
     uint32_t code =
-        ledger_write(link, &r->turn, hold_ms, due->key, due->item != NULL ? &pending : due->told);
+        ledger_write(link, &r->turn, hold_ms, due->key, due->item != NULL ? message : due->told);
 
     /* If the second write fails, the turn runs out, and the alert is told once more. */
     if (code == 0)
@@ -215,6 +235,17 @@ static void round_begin(struct round *r, struct alerts *a)
         complain(a, r->programs.skipped);
 }
 
+static void keep_drained(struct alerts *a)
+{
+    if (a->memory.is_drained == a->has_drained_file)
+        return;
+    a->has_drained_file = a->memory.is_drained;
+    if (a->has_drained_file)
+        file_replace(a->drained_path, &(struct bytes){0});
+    else
+        unlink(a->drained_path);
+}
+
 /* Return whether an alert was tried, so that another may be due. */
 static bool round_run(struct round *r)
 {
@@ -225,6 +256,7 @@ static bool round_run(struct round *r)
         return false;
     look_take(a->web, &a->memory, &r->arena, &r->look);
     read_told(r);
+    keep_drained(a);
     struct sight sight = {clock_boot_ms(), r->look.items, r->told, may_end, r};
     return schedule_next(&a->schedule, &sight, &due) && tell(r, &due);
 }
@@ -263,6 +295,10 @@ struct alerts *alerts_new(const struct web *web)
 
     a->web = web;
     a->schedule.delay_ms = web->config->alert_delay_ms;
+    a->told_path = xasprintf("%s/alerts", web->config->data);
+    a->drained_path = xasprintf("%s/drained", web->config->data);
+    file_append_to(a->told_path, &a->own_told);
+    a->memory.is_drained = a->has_drained_file = access(a->drained_path, F_OK) == 0;
     sem_init(&a->wake, 0, 0);
     if (pthread_create(&a->thread, NULL, work, a) != 0)
         abort(); /* As base/memory.h does: the process has only just started. */
@@ -278,8 +314,15 @@ void alerts_free(struct alerts *a)
     schedule_release(&a->schedule);
     look_memory_release(&a->memory);
     bytes_release(&a->own_told);
+    free(a->told_path);
+    free(a->drained_path);
     free(a->complaint);
     free(a);
+}
+
+uint64_t alerts_runs(const struct alerts *a, bool delivered)
+{
+    return a->runs[delivered];
 }
 
 bool alerts_test(const struct web *web)

@@ -7,12 +7,16 @@
 #define HOLDFAST_WEB_ALERTS_ALERTS_H
 
 #include <stdbool.h>
+#include <stdint.h>
 
 #include "web/web.h"
 
 /* Start the thread. `web` is borrowed until alerts_free(), which ends a program that runs. */
 struct alerts *alerts_new(const struct web *web);
 void alerts_free(struct alerts *a);
+
+/* Get how often a program has taken an alert on this node, or has failed to. Any thread. */
+uint64_t alerts_runs(const struct alerts *a, bool delivered);
 
 /* Give a test message to each program, and log the outcomes. Returns whether there are programs,
  * and all have taken it. */

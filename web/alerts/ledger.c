@@ -8,6 +8,7 @@
 
 #define ALERTS_KEY "Holdfast\\Alerts"
 #define TOLD_KEY ALERTS_KEY "\\Told"
+#define FAILED_KEY ALERTS_KEY "\\Failed"
 #define TURN_VALUE "Turn"
 
 enum {
@@ -108,6 +109,16 @@ static void write_step(struct sink *s, const char *verb, const char *key, const 
     sink_kv_bin(s, "data", data, len);
 }
 
+static void write_outcome(struct sink *s, const char *key, const struct value *message)
+{
+    if (message == NULL || !value_is_true(message, "failed")) {
+        write_step(s, "delete", FAILED_KEY, key, NULL, 0);
+        return;
+    }
+    const char *node = tree_text_at(message, "node");
+    write_step(s, "set", FAILED_KEY, key, node, strlen(node));
+}
+
 uint32_t ledger_write(struct link *link, struct turn *turn, uint64_t hold_ms, const char *key,
                       const struct value *message)
 {
@@ -125,13 +136,15 @@ uint32_t ledger_write(struct link *link, struct turn *turn, uint64_t hold_ms, co
     msgpack_sink_init(&m, &params);
     sink_map(&m.sink, 2);
     sink_kv_uint(&m.sink, "timeout_ms", LINK_READ_MS / 2);
-    sink_kv_array(&m.sink, "steps", 3);
+    sink_kv_array(&m.sink, "steps", hold_ms == 0 ? 4 : 3);
     if (turn->number == 0)
         write_step(&m.sink, "absent", ALERTS_KEY, TURN_VALUE, NULL, 0);
     else
         write_step(&m.sink, "equal", ALERTS_KEY, TURN_VALUE, &from, sizeof from);
     write_step(&m.sink, "set", ALERTS_KEY, TURN_VALUE, &to, sizeof to);
     write_step(&m.sink, message != NULL ? "set" : "delete", TOLD_KEY, key, packed.data, packed.len);
+    if (hold_ms == 0) /* The outcome is known only when the turn is given back. */
+        write_outcome(&m.sink, key, message);
     uint32_t code =
         link_call(link, NULL, "registry.write", &params, LINK_READ_MS, &a, &answer, &why);
     if (code == 0)

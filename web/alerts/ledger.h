@@ -8,6 +8,9 @@
  * the first has announced. The message is stored when the turn is taken, so an alert that is told
  * again has the same id.
  *
+ * Holdfast\Alerts\Failed lists the messages that are marked "failed", each with the name of its
+ * node. The daemon makes the item `alerts-fail` of that list.
+ *
  * All functions block. One thread. */
 #ifndef HOLDFAST_WEB_ALERTS_LEDGER_H
 #define HOLDFAST_WEB_ALERTS_LEDGER_H

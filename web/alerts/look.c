@@ -60,6 +60,36 @@ static bool is_severe_enough(const struct value *item, const char *least)
     return strcmp(severity, least) == 0;
 }
 
+static bool is_worth_an_alert(const struct value *item, const char *least)
+{
+    return is_severe_enough(item, least) && !value_is_str(value_get(item, "kind"), "alerts-fail");
+}
+
+static bool is_about_own_pause(const struct web *web, const struct value *item)
+{
+    const struct value *kind = value_get(item, "kind"), names = tree_array_at(item, "names");
+
+    return (value_is_str(kind, "node-paused") || value_is_str(kind, "node-draining") ||
+            value_is_str(kind, "node-off")) &&
+           value_has_str(&names, web->config->node);
+}
+
+/* Note whether this node is drained. `items` tells whether that is worth asking. */
+static void note_drain(const struct web *web, struct look_memory *m, const struct value *items,
+                       struct arena *a)
+{
+    const struct value *node;
+    const char *why;
+    bool may_be = false;
+
+    for (uint32_t i = 0; i < items->len; i++)
+        may_be |= is_about_own_pause(web, &items->items[i]);
+    if (!may_be)
+        m->is_drained = false;
+    else if (ask(web, "node.get", web->config->node, a, &node, &why) == 0)
+        m->is_drained = value_is_true(node, "paused") && value_number(node, "groups") == 0;
+}
+
 void look_take(const struct web *web, struct look_memory *m, struct arena *a, struct look *ret)
 {
     const struct web_config *config = web->config;
@@ -69,7 +99,7 @@ void look_take(const struct web *web, struct look_memory *m, struct arena *a, st
 
     bool has_daemon = ask(web, "cluster.attention", NULL, a, &answer, &why) == 0;
     if (has_daemon && value_get_str(value_get(answer, "copy"), "cluster", SIZE_MAX, &cluster)) {
-        look_memory_release(m);
+        free(m->cluster);
         m->cluster = xstrdup(cluster);
     }
     l.teller = (struct teller){m->cluster, config->node, page_url(config, a),
@@ -77,17 +107,21 @@ void look_take(const struct web *web, struct look_memory *m, struct arena *a, st
     if (!has_daemon) {
         const char *title = arena_printf(a, "the daemon of %s does not answer", config->node);
 
-        tree_append(a, &l.items,
-                    message_own_item(a, &l.teller, DAEMON_GONE, "critical", title, why));
+        /* Nothing ran on a drained node. The other nodes tell whether it is off as planned. */
+        if (!m->is_drained)
+            tree_append(a, &l.items,
+                        message_own_item(a, &l.teller, DAEMON_GONE, "critical", title, why));
         *ret = l;
         return;
     }
     struct value all = tree_array_at(answer, "items");
     for (uint32_t i = 0; i < all.len; i++)
-        if (is_severe_enough(&all.items[i], config->alert_severity))
+        if (is_worth_an_alert(&all.items[i], config->alert_severity))
             tree_append(a, &l.items, all.items[i]);
     l.is_whole = l.has_quorum = value_is_true(answer, "quorum");
-    if (!l.has_quorum)
+    if (l.has_quorum)
+        note_drain(web, m, &all, a);
+    else
         look_narrow(&l, a);
     *ret = l;
 }
@@ -124,7 +158,8 @@ bool look_is_common(const struct web *web, const struct value *item)
                                         "node-vacant",    "node-quarantined",  "drain-failed",
                                         "fencing-failed", "no-fence-device",   "node-draining",
                                         "node-paused",    "node-unsteady",     "group-ending",
-                                        "group-queued",   "failovers-used-up", "maintenance"};
+                                        "group-queued",   "failovers-used-up", "maintenance",
+                                        "group-failing",  "group-incomplete",  "node-off"};
 
     for (size_t i = 0; i < sizeof kinds / sizeof kinds[0]; i++)
         if (value_is_str(value_get(item, "kind"), kinds[i]))

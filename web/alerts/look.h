@@ -7,8 +7,9 @@
 
 struct look {
     struct teller teller;
-    /* The items of cluster.attention that are severe enough, or one for a daemon that is gone.
-     * Without a majority only the node's own (look_is_own()): the others are of the past. */
+    /* The items of cluster.attention that are severe enough, or one for a daemon that is gone
+     * from a node that was not drained. Without a majority only the node's own (look_is_own()): the
+     * others are of the past. */
     struct value items;
     bool has_quorum;
     bool is_whole; /* `items` has more than the node's own. */
@@ -17,6 +18,7 @@ struct look {
 /* The facts that a look keeps for later ones. A zeroed struct is ready. */
 struct look_memory {
     char *cluster; /* Owned. */
+    bool is_drained; /* This node was paused and owned no group when it last had a majority. */
 };
 void look_memory_release(struct look_memory *m);
 

@@ -8,6 +8,7 @@
 #define FAMILIES(FAMILY)                                                                          \
     FAMILY(DAEMON_UP, gauge, "holdfast_daemon_up", "1 if holdfastd answers on this node.")        \
     FAMILY(QUORUM, gauge, "holdfast_quorum", "1 if this node is part of a majority.")             \
+    FAMILY(WEB_INFO, gauge, "holdfast_web_info", "Name of this node, also without its daemon.")   \
     FAMILY(BUILD_INFO, gauge, "holdfast_build_info",                                              \
            "Version of holdfastd, and the functional level of the cluster.")                      \
     FAMILY(CLUSTER_INFO, gauge, "holdfast_cluster_info",                                          \
@@ -20,6 +21,8 @@
            "Voters that the majority can still lose; -1 in a cluster too small for any.")         \
     FAMILY(NODE_UP, gauge, "holdfast_node_up", "1 if the node is Up or Paused.")                  \
     FAMILY(NODE_STATE, gauge, "holdfast_node_state", "0 Up, 1 Down, 2 Paused, 3 Joining.")        \
+    FAMILY(NODE_OFF, gauge, "holdfast_node_off_for_maintenance",                                  \
+           "1 if the node was paused or drained, and then stopped in order.")                     \
     FAMILY(AS_WANTED, gauge, "holdfast_group_as_wanted",                                          \
            "1 if the group is in the state that is wanted, or on its way there.")                 \
     FAMILY(GROUP_STATE, gauge, "holdfast_group_state",                                            \
@@ -63,6 +66,8 @@
     FAMILY(DAEMON_START, gauge, "holdfast_daemon_start_time_seconds",                             \
            "When holdfastd was started, since 1970.")                                             \
     FAMILY(LOGINS, counter, "holdfast_web_logins_total", "Attempts to log in to holdfast-web.")   \
+    FAMILY(ALERT_RUNS, counter, "holdfast_web_alert_runs_total",                                  \
+           "Runs of the programs that deliver alerts.")                                           \
     FAMILY(CPU, counter, "process_cpu_seconds_total", "Processor time of holdfast-web.")          \
     FAMILY(OPEN_FDS, gauge, "process_open_fds", "Open files of holdfast-web.")                    \
     FAMILY(MAX_FDS, gauge, "process_max_fds", "Limit of open files of holdfast-web.")             \

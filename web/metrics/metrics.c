@@ -3,6 +3,7 @@
 #include "base/clock.h"
 #include "base/error.h"
 #include "net/msgpack.h"
+#include "web/alerts/alerts.h"
 #include "web/config.h"
 #include "web/link.h"
 #include "web/metrics/samples.h"
@@ -93,6 +94,18 @@ static bool means_no_daemon(uint32_t code)
            code == ERROR_NOT_READY;
 }
 
+static void add_web(struct exposition *e, const struct web *web)
+{
+    exposition_add(e, METRIC_WEB_INFO, LABELS("node", web->config->node), 1);
+    for (enum login_result i = 0; i < LOGIN_RESULT_COUNT; i++)
+        exposition_add(e, METRIC_LOGINS, LABELS("result", login_result_name(i)),
+                       (double)login_count(web->login, i));
+    exposition_add(e, METRIC_ALERT_RUNS, LABELS("result", "delivered"),
+                   (double)alerts_runs(web->alerts, true));
+    exposition_add(e, METRIC_ALERT_RUNS, LABELS("result", "failed"),
+                   (double)alerts_runs(web->alerts, false));
+}
+
 void metrics_handle(struct exchange *x)
 {
     struct scrape s = {.x = x, .end_ms = clock_boot_ms() + PATIENCE_MS};
@@ -118,9 +131,7 @@ void metrics_handle(struct exchange *x)
     exposition_add(&s.exposition, METRIC_DAEMON_UP, NULL, code == 0);
     if (code != 0)
         exposition_add(&s.exposition, METRIC_QUORUM, NULL, 0);
-    for (enum login_result i = 0; i < LOGIN_RESULT_COUNT; i++)
-        exposition_add(&s.exposition, METRIC_LOGINS, LABELS("result", login_result_name(i)),
-                       (double)login_count(x->web->login, i));
+    add_web(&s.exposition, x->web);
     samples_of_process(&s.exposition);
     exposition_finish(&s.exposition, &text);
     http_answer_bytes(x, 200, EXPOSITION_TYPE, &text);

@@ -1,5 +1,4 @@
 /* The endpoints that make one changing call, or rehearse it. */
-#include <ctype.h>
 #include <gnutls/crypto.h>
 #include <inttypes.h>
 
@@ -162,17 +161,10 @@ void rest_answer_begun(struct rest *r, const struct value *reply, const struct v
 
 static void answer_created(struct rest *r, const struct value *body)
 {
-    struct bytes place = BYTES_INIT;
+    const char *name = http_encode(r->arena, tree_text_at(&r->params, "name"));
 
-    bytes_printf(&place, REST_PREFIX "%s/", r->endpoint->path);
-    for (const char *at = tree_text_at(&r->params, "name"); *at != '\0'; at++) {
-        if (isalnum((unsigned char)*at) || strchr("-._~", *at) != NULL)
-            bytes_append(&place, at, 1);
-        else
-            bytes_printf(&place, "%%%02X", (unsigned char)*at);
-    }
-    http_add_header(r->x, "Location", arena_strndup(r->arena, (char *)place.data, place.len));
-    bytes_release(&place);
+    http_add_header(r->x, "Location",
+                    arena_printf(r->arena, REST_PREFIX "%s/%s", r->endpoint->path, name));
     http_answer_json(r->x, 201, body);
 }
 
