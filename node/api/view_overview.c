@@ -267,7 +267,7 @@ static void write_cards(const struct overview *o, uint32_t leader, struct sink *
         const struct card *card = &o->cards[i];
         const struct node *n = card->node;
 
-        sink_map(s, 10);
+        sink_map(s, 9);
         sink_kv_str(s, "name", card->name);
         sink_kv_str(s, "mark", sign_name(card->standing.sign));
         sink_kv_str(s, "word", card->standing.word);
@@ -276,7 +276,6 @@ static void write_cards(const struct overview *o, uint32_t leader, struct sink *
         sink_kv_bool(s, "witness", n != NULL && n->witness);
         sink_kv_bool(s, "paused", n != NULL && n->paused);
         sink_kv_bool(s, "down", n != NULL && o->facts.quorum && n->state == NODE_DOWN);
-        sink_kv_bool(s, "votes", o->facts.members[i].votes);
         write_tiles(o, "groups", i, s);
     }
 }

@@ -49,6 +49,11 @@ def test_a_failure_is_red_until_its_action_has_mended_it():
             make_group(client, name, "n1", RestartAction=0)
         well = overview_when(client, all_run(2))
         assert well["verdict"] == {"mark": "ok", "text": "All is well"}
+        assert not well["nodes"][0]["down"]
+        client.change("resource.maintenance", name="db-0", on=True)
+        assert [r["name"] for n in client.ask("cluster.overview")["nodes"] for g in n["groups"]
+                for r in g["resources"] if r.get("maintenance")] == ["db-0"]
+        client.change("resource.maintenance", name="db-0", on=False)
         assert [g["name"] for g in well["nodes"][0]["groups"]] == ["db", "web"]
 
         client.change("resource.fail", name="db-0")

@@ -160,7 +160,7 @@ class Tour(Visitor):
         self.confirm("Drain n3 for maintenance", "files Partly online on n3 Partly online on",
                      "yes, for about", "holdfast node pause n3 --drain", outcome="n3 is drained")
         self.client.change("resource.delete", name="spare")
-        page.wait_text("Paused", "It takes no groups", within=card("n3"))
+        page.wait_text("drained: runs nothing", "It takes no groups", within=card("n3"))
         page.press("mail", within="#places")
         page.press("Move…")
         Select(page.element(f"{DIALOG} select")).select_by_value("n3")

@@ -51,6 +51,7 @@ interface NodeBrief {
     leader?: boolean;
     witness?: boolean;
     paused?: boolean;
+    down?: boolean;
     groups?: GroupBrief[];
 }
 
@@ -59,7 +60,7 @@ interface GroupBrief {
     mark?: Mark;
     word?: string;
     since_ms?: number;
-    resources?: {name: string, mark?: Mark}[];
+    resources?: {name: string, mark?: Mark, maintenance?: boolean}[];
 }
 
 interface Story {

@@ -17,7 +17,7 @@ const SMALL_TILES_FROM_GROUPS = 1000;
 const byName = new Intl.Collator('en', { numeric: true });
 
 /** @type {(node: NodeBrief) => boolean} */
-const isAway = node => node.mark === 'critical' || node.mark === 'unknown';
+const isAway = node => !!node.down || node.mark === 'critical' || node.mark === 'unknown';
 
 /** @type {(node: NodeBrief) => string} */
 function summary(node) {
