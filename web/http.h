@@ -86,6 +86,11 @@ void http_refusal(struct exchange *x, uint32_t code, const char *message);
 /* Get the status that http_refusal() gives to `code`. */
 unsigned http_status_of(uint32_t code);
 
+/* Call this before each wait whose length the caller has chosen, when the large answers of the
+ * daemon are released. The handler then no longer keeps others from working. Returns false after
+ * answering with 503, if too many wait or the caller has gone. */
+bool http_may_wait(struct exchange *x);
+
 /* The source of server-sent events. Its functions run in the connection's thread, after the
  * exchange and its arena are gone. */
 struct http_source {

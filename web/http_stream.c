@@ -1,4 +1,4 @@
-/* The streams of web/http.h. */
+/* The streams and waits of web/http.h: requests that last. */
 #include <stdlib.h>
 
 #include "base/clock.h"
@@ -6,6 +6,7 @@
 #include "base/memory.h"
 #include "web/http_private.h"
 #include "web/seats.h"
+#include "web/turns.h"
 
 enum {
     BLOCK_BYTES = 4096,
@@ -70,4 +71,17 @@ void http_stream(struct exchange *x, struct http_source source)
     }
     http_add_header(x, "X-Accel-Buffering", "no"); /* Tells nginx to pass each event on at once. */
     http_answer(x, 200, "text/event-stream", NULL, 0);
+}
+
+bool http_may_wait(struct exchange *x)
+{
+    struct seat *seat = request_of(x)->seat;
+
+    turn_yield();
+    if (!seat_is_gone(seat) && seat_enter(seat, SEAT_AWAITING))
+        return true;
+    http_problem(x, 503, RPC_S_SERVER_TOO_BUSY,
+                 "too many requests wait: at most %d, and %d from one address", WAITERS_MAX,
+                 WAITERS_PER_PEER_MAX);
+    return false;
 }

@@ -146,7 +146,8 @@ static struct peer *peer_of(struct seats *s, const char *address)
 
 struct seat *seat_take(struct seats *s, int fd, const char *peer)
 {
-    _Static_assert(WORKING_MAX + STREAMS_MAX < SEATS_MAX, "some seat always waits for its caller");
+    _Static_assert(WORKING_MAX + WAITERS_MAX + STREAMS_MAX < SEATS_MAX,
+                   "some seat always waits for its caller");
     struct seat *seat = xcalloc(1, sizeof *seat);
 
     pthread_mutex_lock(&s->lock);
@@ -199,6 +200,8 @@ static bool has_room(const struct seat *seat, enum seat_state state)
 
     if (state == SEAT_WORKING)
         return all < WORKING_MAX && own < WORKING_PER_PEER_MAX && has_room_for_body(seat);
+    if (state == SEAT_AWAITING)
+        return seat->state == state || (all < WAITERS_MAX && own < WAITERS_PER_PEER_MAX);
     return state != SEAT_STREAMING || (all < STREAMS_MAX && own < STREAMS_PER_PEER_MAX);
 }
 

@@ -13,6 +13,8 @@ enum {
     SEATS_MAX = 256,
     WORKING_MAX = 64,
     WORKING_PER_PEER_MAX = 48,
+    WAITERS_MAX = 48,
+    WAITERS_PER_PEER_MAX = 32,
     STREAMS_MAX = 128,
     STREAMS_PER_PEER_MAX = 32,
     HELD_BYTES_MAX = 24 << 20,
@@ -24,6 +26,7 @@ enum {
 enum seat_state {
     SEAT_READING,   /* Waits for a request, or the rest of one; for READING_MS in all. */
     SEAT_WORKING,   /* A handler runs. */
+    SEAT_AWAITING,  /* A handler waits for the cluster, for as long as the caller has asked. */
     SEAT_SENDING,   /* Waits for the caller to take an answer; for SENDING_MS in all. */
     SEAT_STREAMING, /* Sends events as they come. */
 };

@@ -27,6 +27,7 @@ class Described:
         self.operations = {(verb.upper(), path): operation
                            for path, item in self.document["paths"].items()
                            for verb, operation in item.items()}
+        self.calls = {key: op for key, op in self.operations.items() if "x-holdfast-call" in op}
         self.served = set()  # The operations that have been answered with success.
 
     def validate(self, value, schema):

@@ -22,7 +22,7 @@ def rights_of_public_calls():
 
 def test_each_call_has_a_path_or_a_reason(api):
     rights = rights_of_public_calls()
-    routed = {op["x-holdfast-call"] for op in api.operations.values()}
+    routed = {op["x-holdfast-call"] for op in api.calls.values()}
     excused = set(api.document["x-holdfast-calls-without-path"])
 
     assert sorted(routed ^ excused) == sorted(rights), "see web/rest/endpoints.c"
@@ -39,7 +39,7 @@ def test_the_document_is_sound_and_needs_no_login(cluster):
     for schema in api.document["components"]["schemas"].values():
         jsonschema.Draft202012Validator.check_schema(schema)
     for (_, path), op in api.operations.items():
-        assert {p["name"] for p in op["parameters"] if p["in"] == "path"} == set(
+        assert {p["name"] for p in op.get("parameters", ()) if p["in"] == "path"} == set(
             re.findall(r"{(\w+)}", path))
 
 
@@ -48,7 +48,7 @@ def test_a_role_is_refused_what_needs_more(cluster, role, allowed):
     samples = {"string": "x", "integer": 1, "boolean": True, "array": []}
     with Web(cluster, "n1", anonymous=role) as web:
         api = Described(web)
-        for (verb, path), op in api.operations.items():
+        for (verb, path), op in api.calls.items():
             if op["x-holdfast-role"] in allowed:
                 continue
             content = op.get("requestBody", {}).get("content", {}).get("application/json", {})
@@ -58,6 +58,31 @@ def test_a_role_is_refused_what_needs_more(cluster, role, allowed):
             api(verb, re.sub(r"{\w+}", "1", path), body or None, status=403)
         api("POST", "/groups/none/online", status=404 if role == "operate" else 403)
         assert api("POST", "/groups?dry_run=true", {"name": "g"}).json["replies"][0]["code"] == 0
+
+
+def test_words_and_names_stand_for_numbers(api):
+    api("POST", "/groups", {"name": "words", "properties": {"Priority": "low"}})
+    api("POST", "/resources", {"name": "words", "group": "words", **process(StopTimeout="1min")})
+    assert api.get("/resources/words")["properties"]["StopTimeout"] == 60000
+    for path, given, stored in (
+            ("/groups/words", {"Priority": "high"}, [3000]),
+            ("/cluster", {"UtcOffset": "-1h"}, [-60]),
+            ("/resources/words", {"RestartDelay": "2s", "OneShot": True, "StopCommand": "1s"},
+             [2000, 1, "1s"])):
+        api("PATCH", path, {"properties": given})
+        assert [api.get(path)["properties"][name] for name in given] == stored
+    api("PATCH", "/resources/words", {"properties": {"OneShot": False, "StopCommand": ""}})
+
+    api.run("POST", "/groups/words/online", {"node": "n2"})
+    api.run("POST", "/resources/words/offline", {"force": True, "temporary": True})
+    assert api.get("/resources/words")["persistent"] == "inherited"
+    api.run("POST", "/groups/words/online")
+    steps = [{"method": "node.pause", "name": "n2", "drain": True}, {"method": "wait"}]
+    for word, is_back in ("now", True), ("none", False):
+        resume = {"method": "node.resume", "name": "n2", "failback": word}
+        (group,) = api("POST", "/whatif", {"steps": [*steps, resume]}).json["groups"]
+        assert (group["owner"] == "n2") == is_back
+    api("PUT", "/definition?delete=true", {"group": {"words": {"state": "absent"}}})
 
 
 class Walk:
@@ -164,4 +189,8 @@ def walk_cluster(api, change, cluster, agent):
 def test_each_path_answers_as_described(api, cluster):
     walk_groups(api, Walk(api))
     walk_cluster(api, Walk(api), cluster, "/bin/true")
-    assert api.served == set(api.operations)
+    token = cluster.cli("n1", "token", "create", "walker").stdout.strip()
+    assert api("POST", "/session", {"token": token}).json["kind"] == "token"
+    api("GET", "/session")
+    api("DELETE", "/session")
+    assert set(api.operations) - api.served == {("GET", "/changes")}

@@ -3,12 +3,15 @@
 import concurrent.futures
 import contextlib
 import itertools
+import re
 
 import pytest
 
 from console import WebCluster
 from described import PREFIX, Described, process, quoted
 from harness import wait_for
+
+WAITERS_PER_ADDRESS = 32
 
 
 @pytest.fixture
@@ -54,6 +57,13 @@ def gated(name, gate):
     ("POST", "/groups/g/move", {"flags": "1"}, 400, "an integer"),
     ("POST", "/groups/g/move", {"instructions": "0"}, 400, "hexadecimal"),
     ("POST", "/groups/g/move", {"instructions": {"process": "melt"}}, 400, "kill"),
+    ("POST", "/groups/g/move", {"queue": 1}, 400, "true or false"),
+    ("POST", "/groups/g/move", {"queue": True, "flags": 1}, 400, "not both"),
+    ("POST", "/groups/g/move", {"qeue": True}, 400, " queue"),
+    ("POST", "/nodes/n1/resume", {"failback": "yes"}, 400, "none or now or policy"),
+    ("POST", "/groups", {"name": "g", "preferred": ["n9"]}, 404, "no such node: n9"),
+    ("POST", "/groups/a%20b/online", None, 404, "no such group: a b"),
+    ("POST", "/groups", {"name": "g", "properties": {"Priority": "huge"}}, 400, "high"),
     ("PUT", "/groups/g", {"state": "Online"}, 400, "`state` is no setting"),
     ("PUT", "/groups/g", {"name": "h"}, 400, "renames"),
     ("PUT", "/groups/g", {"persistent": "absent"}, 400, "Offline"),
@@ -70,13 +80,15 @@ def test_a_wrong_request_is_told_what_is_wrong(web, verb, target, body, status, 
     assert (answer.status, answer.json["status"]) == (status, status), answer
     assert answer.headers["Content-Type"] == "application/problem+json"
     assert words in answer.json["detail"]
+    assert not re.search("--|holdfast ", answer.json["detail"] + answer.json["advice"]), answer
     assert web.get(PREFIX + "/groups/g").status == 404
 
 
 def test_a_wrong_verb_or_type_is_refused(web):
     answer = web.post(PREFIX + "/groups/g")
     assert (answer.status, answer.headers["Allow"]) == (405, "GET, HEAD, PUT, PATCH, DELETE")
-    assert web.post(PREFIX + "/groups", b"{}", headers={"Content-Type": "text/plain"}).status == 415
+    answer = web.post(PREFIX + "/groups", b"{}", headers={"Content-Type": "text/plain"})
+    assert (answer.status, answer.json["advice"]) == (415, "")
 
 
 @pytest.mark.parametrize("name", ["a/online", "100% a+b", "%2F", "<b>\"é?#&</b>"])
@@ -137,7 +149,12 @@ def test_a_request_with_a_key_is_applied_once_on_any_node(api, cluster):
     assert again.json["index"] == first.json["index"]
     other("POST", "/groups", {"name": "once"}, 409, Idempotency_Key="another")
     other("POST", "/groups", {"name": "twice"}, 201, Idempotency_Key="k")
-    api.get("/groups/twice")
+    tag = api("GET", "/groups/twice").headers["ETag"]
+
+    edit = {"properties": {"Priority": "low"}}
+    assert "If-Match" in api("PUT", "/groups/twice", edit, 400, Idempotency_Key="k").json["detail"]
+    for status in 200, 412:
+        api("PUT", "/groups/twice", edit, status, Idempotency_Key="k", If_Match=tag)
 
 
 def test_put_creates_and_then_makes_equal(api):
@@ -263,6 +280,20 @@ def test_an_operation_is_waited_for_until_it_ends(api, gate):
     assert api.end_of(api("POST", "/groups/slow/online"))["outcome"] == "failed"
 
 
+def test_those_who_wait_keep_nobody_from_working(api, web, gate):
+    begun = api("PUT", "/groups/long", {"persistent": "Online", "resources": [gated("long", gate)]})
+    with concurrent.futures.ThreadPoolExecutor(WAITERS_PER_ADDRESS + 1) as pool:
+        try:
+            waits = [pool.submit(web.get, begun.headers["Location"] + "?wait=60s")
+                     for _ in range(WAITERS_PER_ADDRESS + 1)]
+            refused = next(concurrent.futures.as_completed(waits)).result()
+            assert refused.status == 503 and "too many requests wait" in refused.json["detail"]
+            assert not api.get(begun.headers["Location"].removeprefix(PREFIX))["ended"]
+        finally:
+            gate.touch()
+    assert [w.result().json.get("outcome") for w in waits].count("done") == WAITERS_PER_ADDRESS
+
+
 def test_a_drain_ends_when_its_last_group_has_arrived(api, cluster, tmp_path):
     gates = {name: tmp_path / name for name in ("early", "late")}
     api("PATCH", "/cluster", {"properties": {"ParallelMoves": 1}})
@@ -330,7 +361,10 @@ def test_without_a_majority_only_stale_reads_are_answered():
         wait_for(lambda: api("GET", "/nodes?stale=true").headers["Holdfast-Stale"] == "true")
         for path in "/status", "/attention", "/overview", "/risk", "/groups", "/why/node/n1":
             api.get(path + "?stale=true")
-        refusal = api("GET", "/nodes", status=503)
+        steps = [{"method": "group.create", "name": "g"}]
+        assert api("POST", "/whatif?stale=true", {"steps": steps}).json["outdated"]
+        refusal = api("GET", "/nodes/n1", status=503)
+        assert refusal.json["detail"] == "the cluster has no quorum"
         assert (refusal.json["code"], refusal.headers["Retry-After"]) == (5925, "1")
         cluster.script("kill", "n1")
         assert api("GET", "/nodes?stale=true", status=503).json["code"] == 1722

@@ -43,6 +43,33 @@ static void encode(const struct value *params, bool stale, struct bytes *out)
         sink_kv_bool(&m.sink, "stale", true);
 }
 
+/* Return whether `message` only names an object, as the state machine's refusals often do. */
+static bool is_a_name(const char *message, const struct value *params)
+{
+    for (uint32_t i = 0; params != NULL && i < params->len; i++)
+        if (value_is_str(&params->pairs[i].value, message))
+            return true;
+    return strchr(message, ' ') == NULL;
+}
+
+/* Get the `detail` of a problem from the daemon's message, which may be NULL. */
+static const char *detail_of(struct arena *a, uint32_t code, const char *message,
+                             const struct value *params)
+{
+    const char *meaning = error_text(code);
+
+    /* A read adds its object's name, which has no part in the lack of a majority. */
+    if (message == NULL || message[0] == '\0' ||
+        (error_is_transient(code) && strncmp(message, meaning, strlen(meaning)) == 0))
+        return meaning;
+    if (is_a_name(message, params))
+        return arena_printf(a, "%s: %s", meaning, message);
+    /* The node's own advice is for users of the command. */
+    if (error_is_transient(code) && strstr(message, "--stale") != NULL)
+        return arena_strndup(a, message, strcspn(message, ":"));
+    return arena_printf(a, "%s", message);
+}
+
 uint32_t rest_try(struct rest *r, const char *method, const struct value *params, struct arena *a,
                   const struct value **ret)
 {
@@ -69,8 +96,7 @@ uint32_t rest_try(struct rest *r, const char *method, const struct value *params
     }
     bytes_release(&encoded);
     if (code != 0)
-        r->message = arena_printf(
-            r->arena, "%s", message != NULL && message[0] != '\0' ? message : error_text(code));
+        r->message = detail_of(r->arena, code, message, params);
     return code;
 }
 
@@ -130,7 +156,7 @@ static void remote_refuse(struct remote *remote, const char *about, uint32_t cod
     struct rest *r = remote->data;
 
     r->message = about != NULL ? arena_printf(r->arena, "%s: %s", about, cause) : cause;
-    if (remedy != NULL)
+    if (remedy != NULL && strstr(remedy, "holdfast ") == NULL)
         r->message = arena_printf(r->arena, "%s (try: %s)", r->message, remedy);
     rest_refusal(r, code);
 }

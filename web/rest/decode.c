@@ -1,5 +1,6 @@
-/* Makes bytes of what stands for them in a body, since JSON has none: hexadecimal texts, as in
- * answers, and instructions as an object. Values of other types are left to the daemon's check. */
+/* Turns what a body may say in JSON's way into what the daemon takes: hexadecimal texts, as in
+ * answers, and instructions as an object into bytes, and named flags into a number. Values of other
+ * types are left to the daemon's check. */
 #include <ctype.h>
 #include <stdlib.h>
 
@@ -7,6 +8,7 @@
 #include "base/measure.h"
 #include "base/proplist.h"
 #include "resources/types/types.h"
+#include "web/rest/flags.h"
 #include "web/rest/request.h"
 
 static struct value bytes_value(const void *data, size_t len)
@@ -77,7 +79,8 @@ static bool decode_steps(struct rest *r, struct value *list)
         struct value step = list->items[i];
         const struct method *m = method_find(tree_text_at(&step, "method"), false);
 
-        if (step.type == VALUE_MAP && !decode_map(r, m != NULL ? m->params : of_registry, &step))
+        if (step.type == VALUE_MAP &&
+            !(m != NULL ? rest_decode(r, m, &step) : decode_map(r, of_registry, &step)))
             return false;
         tree_append(r->arena, &decoded, step);
     }
@@ -112,7 +115,34 @@ static bool decode_map(struct rest *r, const struct param *params, struct value 
     return true;
 }
 
+/* Replace what only REST has in the parameters of `m`: named flags, and words in properties. */
+static bool decode_names(struct rest *r, const struct method *m, struct value *params)
+{
+    struct value decoded = TREE_MAP, flags = tree_number(0);
+
+    for (uint32_t i = 0; i < params->len; i++) {
+        struct value_pair p = params->pairs[i];
+        const struct named_flag *f = flag_find(m->name, p.key.str);
+
+        if (value_is_str(&p.key, "properties") && p.value.type == VALUE_MAP &&
+            !rest_decode_properties(r, m, params, &p.value))
+            return false;
+        if (f == NULL)
+            tree_put(r->arena, &decoded, p.key.str, p.value);
+        else if (value_get(params, "flags") != NULL)
+            return REST_REFUSE(r, "give `%s` or `flags`, not both", f->name);
+        else if (!flag_read(f, &p.value, &flags.uint))
+            return REST_REFUSE(r, "`%s` must be %s", f->name,
+                               f->words != NULL ? flag_words(r->arena, f, " or ")
+                                                : "true or false");
+    }
+    if (flags.uint != 0)
+        tree_put(r->arena, &decoded, "flags", flags);
+    *params = decoded;
+    return true;
+}
+
 bool rest_decode(struct rest *r, const struct method *m, struct value *params)
 {
-    return decode_map(r, m->params, params);
+    return decode_names(r, m, params) && decode_map(r, m->params, params);
 }

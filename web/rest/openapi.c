@@ -1,37 +1,9 @@
 /* The OpenAPI 3.1 document, made from the tables of endpoints, of calls and of schemas. */
 #include "base/text.h"
+#include "web/rest/meanings.h"
 #include "web/rest/request.h"
 #include "web/rest/rest.h"
 #include "web/rest/schema.h"
-
-/* The meanings of parameters whose names do not say enough. `call` NULL: in all calls. */
-static const struct meaning {
-    const char *call, *name;
-    const char *type; /* Of schema.h, if it says more than the table of calls; otherwise NULL. */
-    const char *text;
-} meanings[] = {
-    {"whatif.run", "steps", "[Step]", "Changing calls, `node.down`, or `wait`."},
-    {"registry.write", "steps", "[RegistryStep]", "All are done, or none."},
-    {"registry.read", "reads", "[RegistryRead]", "The values to read."},
-    {"why.get", "kind", "group|resource|node", "What `name` names."},
-    {"node.resume", "flags", NULL, "Bring back: 0 nothing, 1 what was drained, 2 by policy."},
-    {"resource.logs", "after", NULL, "`next` of the last answer: only what is new."},
-    {"events.list", "since", NULL, "Only events with a higher index."},
-    {"cluster.set", "delete", NULL, "Delete what is `absent`, and resources that a group lacks."},
-    {"whatif.run", "delete", NULL, "Plan as for a PUT with `delete`."},
-    {NULL, "flags", NULL, "The flags of the Windows call: see semantics.md."},
-    {NULL, "instructions", "map", "How to do it, by type of resource: {\"process\": \"kill\"}."},
-    {NULL, "properties", NULL, "Numbers, texts or lists of texts, by name: see properties.md."},
-    {NULL, "expression", NULL, "What the resource needs: [a] and ([b] or [c])."},
-    {NULL, "after", NULL, "`next` of the page before."},
-    {NULL, "detail", "all|state|name", "How much to tell of each item."},
-    {NULL, "prefix", NULL, "Only names that begin with this."},
-    {NULL, "at", NULL, "Milliseconds since 1970, or a time ago such as -5min."},
-    {NULL, "wait", NULL, "Answer at the operation's end, or after this time, such as 30s."},
-    {NULL, "delete", NULL, "Stop and delete the group's resources that `resources` lacks."},
-    {NULL, "stale", NULL, "Answer from this node's own copy, also without a majority."},
-    {NULL, "dry_run", NULL, "Change nothing, and answer with what would happen."},
-};
 
 static void put_text(struct arena *a, struct value *map, const char *key, const char *text)
 {
@@ -39,25 +11,6 @@ static void put_text(struct arena *a, struct value *map, const char *key, const 
 }
 
 /* ------------------------------------------------------------------ requests */
-
-static struct value param_schema(struct arena *a, const struct endpoint *e, const struct param *p)
-{
-    static const char *const types[] = {
-        [PARAM_BOOL] = "bool",  [PARAM_INTEGER] = "int", [PARAM_TEXT] = "text",
-        [PARAM_NAME] = "text",  [PARAM_BYTES] = "bytes", [PARAM_TEXTS] = "[text]",
-        [PARAM_LIST] = "[any]", [PARAM_MAP] = "map"};
-
-    for (size_t i = 0; i < sizeof meanings / sizeof meanings[0]; i++) {
-        const struct meaning *m = &meanings[i];
-
-        if (strcmp(m->name, p->name) != 0 || (m->call != NULL && strcmp(m->call, e->call) != 0))
-            continue;
-        struct value schema = schema_of_type(a, m->type != NULL ? m->type : types[p->type]);
-        put_text(a, &schema, "description", m->text);
-        return schema;
-    }
-    return schema_of_type(a, types[p->type]);
-}
 
 static struct value parameter(struct arena *a, const char *name, const char *in, bool required,
                               struct value schema)
@@ -99,11 +52,11 @@ static struct value parameters(struct arena *a, const struct endpoint *e)
             tree_append(a, &list,
                         parameter(a, p->name, place == PLACE_PATH ? "path" : "query",
                                   place == PLACE_PATH || p->need == REQUIRED,
-                                  param_schema(a, e, p)));
+                                  schema_of_param(a, e, p)));
     }
     for (unsigned i = 0; i < 2; i++)
         for (const struct param *p = options[i]; p->type != PARAM_END; p++)
-            tree_append(a, &list, parameter(a, p->name, "query", false, param_schema(a, e, p)));
+            tree_append(a, &list, parameter(a, p->name, "query", false, schema_of_param(a, e, p)));
     if (endpoint_takes_if_match(e))
         add_header(a, &list, "If-Match", "Only if the settings still have this ETag.");
     if (e->body != NULL && (e->traits & ENDPOINT_CREATES) != 0)
@@ -129,16 +82,19 @@ static void add_toml(struct arena *a, const struct endpoint *e, struct value *co
 /* Get the Request Body Object; nil if the endpoint takes no body. */
 static struct value request_body(struct arena *a, const struct endpoint *e)
 {
-    struct value schema = schema_of_type(a, e->body != NULL ? e->body : "map");
+    struct value schema =
+        e->body != NULL ? schema_of_type(a, e->body) : tree_map_of(a, "type", tree_text("object"));
     struct value properties = TREE_MAP, required = TREE_ARRAY;
 
     for (const struct param *p = endpoint_method(e)->params; p->type != PARAM_END; p++) {
         if (endpoint_place(e, p) != PLACE_BODY)
             continue;
-        tree_put(a, &properties, p->name, param_schema(a, e, p));
+        tree_put(a, &properties, p->name, schema_of_param(a, e, p));
         if (p->need == REQUIRED)
             tree_append(a, &required, tree_text(p->name));
     }
+    for (const struct named_flag *f = NULL; (f = flag_next(e->call, f)) != NULL;)
+        tree_put(a, &properties, f->name, schema_of_flag(a, f));
     if (e->body == NULL && properties.len == 0)
         return TREE_NIL;
     if (e->body == NULL) {
@@ -202,6 +158,12 @@ static struct value response_of_change(struct arena *a, const struct endpoint *e
                     content(a, "application/json", tree_map_of(a, "oneOf", either)), NULL, NULL);
 }
 
+static void add_problem(struct arena *a, struct value *responses)
+{
+    tree_put(a, responses, "default",
+             tree_map_of(a, "$ref", tree_text("#/components/responses/Problem")));
+}
+
 static struct value responses(struct arena *a, const struct endpoint *e)
 {
     bool reads = endpoint_method(e)->does == READS;
@@ -218,8 +180,7 @@ static struct value responses(struct arena *a, const struct endpoint *e)
                           "The path of the operation."));
     if (strcmp(e->verb, "DELETE") == 0)
         tree_put(a, &all, "204", response(a, "Deleted.", TREE_NIL, NULL, NULL));
-    tree_put(a, &all, "default",
-             tree_map_of(a, "$ref", tree_text("#/components/responses/Problem")));
+    add_problem(a, &all);
     return all;
 }
 
@@ -244,9 +205,70 @@ static struct value operation(struct arena *a, const struct endpoint *e)
     return op;
 }
 
+/* A request that holdfast-web answers by itself, without a call: see web/routes.c. */
+struct own_request {
+    const char *verb, *id, *summary;
+    enum role role;
+    const char *body;                    /* A type of schema.h, or NULL. */
+    const char *status, *media, *answer; /* `media` NULL: the answer has no body. */
+};
+
+static struct value own_operation(struct arena *a, const struct own_request *r)
+{
+    struct value op = TREE_MAP, tags = TREE_ARRAY;
+    struct value contents =
+        r->media != NULL ? content(a, r->media, schema_of_type(a, r->answer)) : TREE_NIL;
+    struct value all = tree_map_of(a, r->status, response(a, "Done.", contents, NULL, NULL));
+
+    add_problem(a, &all);
+    tree_append(a, &tags, tree_text("web"));
+    put_text(a, &op, "operationId", r->id);
+    put_text(a, &op, "summary", r->summary);
+    tree_put(a, &op, "tags", tags);
+    put_text(a, &op, "x-holdfast-role", role_name(r->role));
+    if (r->role == ROLE_NONE)
+        tree_put(a, &op, "security", TREE_ARRAY);
+    if (r->body != NULL) {
+        struct value body = tree_map_of(a, "content", json_of(a, r->body));
+
+        tree_put(a, &body, "required", tree_bool(true));
+        tree_put(a, &op, "requestBody", body);
+    }
+    tree_put(a, &op, "responses", all);
+    return op;
+}
+
+static struct value own_paths(struct arena *a)
+{
+    static const struct own_request of_session[] = {
+        {"get", "getSession", "Who calls, and in which role", ROLE_READ, NULL, "200",
+         "application/json", "Session"},
+        {"post", "logIn", "Log in, and get the cookie of a session", ROLE_NONE, "Login", "200",
+         "application/json", "Session"},
+        {"delete", "logOut", "End the session of the cookie", ROLE_NONE, .status = "204"},
+    };
+    static const struct own_request changes = {
+        "get",
+        "followChanges",
+        "An event {index, daemon, quorum} at once, and for each change",
+        ROLE_READ,
+        NULL,
+        "200",
+        "text/event-stream",
+        "text"};
+    struct value session = TREE_MAP;
+    struct value all =
+        tree_map_of(a, "/changes", tree_map_of(a, changes.verb, own_operation(a, &changes)));
+
+    for (size_t i = 0; i < sizeof of_session / sizeof of_session[0]; i++)
+        tree_put(a, &session, of_session[i].verb, own_operation(a, &of_session[i]));
+    tree_put(a, &all, "/session", session);
+    return all;
+}
+
 static struct value paths(struct arena *a)
 {
-    struct value all = TREE_MAP;
+    struct value all = own_paths(a);
     const struct endpoint *first, *e;
 
     for (size_t i = 0; (first = endpoint_at(i)) != NULL; i++) {
@@ -307,7 +329,8 @@ static struct value document(struct arena *a)
     put_text(
         a, &info, "description",
         "The REST API of a Holdfast cluster. Any node serves it. In Holdfast's manual, rest.md "
-        "has the rules, and api.md the meaning of each field. Later versions may add fields.");
+        "has the rules, and api.md the meaning of each field. Later versions may add fields. "
+        "/health, /ready and /metrics are outside of " REST_PREFIX ": see web.md.");
     tree_append(a, &servers, tree_map_of(a, "url", tree_text(REST_PREFIX)));
     for (uint32_t i = 0; i < schemes.len; i++)
         tree_append(a, &security, tree_map_of(a, schemes.pairs[i].key.str, TREE_ARRAY));

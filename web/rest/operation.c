@@ -9,9 +9,13 @@
 #include "base/measure.h"
 #include "web/changes.h"
 #include "web/rest/request.h"
-#include "web/turns.h"
 
-enum { WAIT_MS_MAX = 60000, PAUSE_MS = 20, EVENTS_KEPT_MAX = 10000 };
+enum {
+    WAIT_MS_MAX = 60000,
+    PAUSE_MS = 20,
+    LOOK_MS = 1000, /* How often a waiter looks whether its caller is still there. */
+    EVENTS_KEPT_MAX = 10000,
+};
 
 struct drain {
     uint64_t id;
@@ -164,13 +168,23 @@ static bool read_wait(struct rest *r, int64_t *ret_ms)
     return true;
 }
 
-/* Wait for a change after `seen`, at most `ms`. Returns false if this process is to end. */
-static bool await_change(struct rest *r, struct change *seen, uint64_t ms)
+/* Wait for a change after `seen`, at most until `until_ms`. Returns false if this process is to
+ * end, or the request has been answered. */
+static bool await_change(struct rest *r, struct change *seen, uint64_t until_ms)
 {
-    turn_yield();
-    /* A large failover is thousands of changes in a second, and one look does for many. */
-    nanosleep(&(struct timespec){.tv_nsec = PAUSE_MS * 1000000L}, NULL);
-    return changes_wait(r->x->web->changes, (unsigned)ms, seen);
+    uint64_t serial = seen->serial;
+
+    for (uint64_t now_ms; seen->serial == serial && (now_ms = clock_boot_ms()) < until_ms;) {
+        unsigned ms = until_ms - now_ms < LOOK_MS ? (unsigned)(until_ms - now_ms) : LOOK_MS;
+
+        if (!http_may_wait(r->x))
+            return false;
+        /* A large failover is thousands of changes in a second, and one look does for many. */
+        nanosleep(&(struct timespec){.tv_nsec = PAUSE_MS * 1000000L}, NULL);
+        if (!changes_wait(r->x->web->changes, ms, seen))
+            return false;
+    }
+    return true;
 }
 
 void rest_operation(struct rest *r)
@@ -187,14 +201,13 @@ void rest_operation(struct rest *r)
         struct arena a = {0}; /* A wait may see hundreds of answers. */
         struct value op = TREE_NIL;
         uint32_t code = operation_read(r, &a, &op);
-        uint64_t now_ms = clock_boot_ms();
 
         if (code != 0)
             rest_refusal(r, code);
-        else if (value_is_true(&op, "ended") || now_ms >= until_ms)
+        else if (value_is_true(&op, "ended") || clock_boot_ms() >= until_ms)
             http_answer_json(r->x, 200, &op);
         arena_release(&a);
-        if (r->x->status == 0 && !await_change(r, &seen, until_ms - now_ms))
+        if (r->x->status == 0 && !await_change(r, &seen, until_ms))
             until_ms = 0;
     }
 }

@@ -2,6 +2,7 @@
  * take is refused by name: ignored, a mistyped `dry_run` or condition would let a change happen. */
 #include "base/error.h"
 #include "base/scan.h"
+#include "web/rest/flags.h"
 #include "web/rest/request.h"
 
 static const struct param *param_in(const struct param *list, const char *name)
@@ -27,16 +28,18 @@ static bool refuse_unknown(struct rest *r, const char *name, enum param_place pl
         for (const struct param *p = lists[i]; p->type != PARAM_END; p++)
             if (i > 0 || is_at(r, p, place))
                 taken = arena_printf(r->arena, "%s %s", taken, p->name);
+    for (const struct named_flag *f = NULL; place == PLACE_BODY && (f = flag_next(e->call, f));)
+        taken = arena_printf(r->arena, "%s %s", taken, f->name);
     return REST_REFUSE(r, "the %s of %s %s has no parameter `%.80s`; it takes%s%s",
                        place == PLACE_QUERY ? "query" : "body", e->verb, e->path, name,
                        taken[0] != '\0' ? ":" : " none", taken);
 }
 
-static bool put_once(struct rest *r, struct value *map, const struct param *p, struct value v)
+static bool put_once(struct rest *r, struct value *map, const char *name, struct value v)
 {
-    if (value_get(map, p->name) != NULL)
-        return REST_REFUSE(r, "the parameter `%s` is given twice", p->name);
-    tree_put(r->arena, map, p->name, v);
+    if (value_get(map, name) != NULL)
+        return REST_REFUSE(r, "the parameter `%s` is given twice", name);
+    tree_put(r->arena, map, name, v);
     return true;
 }
 
@@ -54,7 +57,7 @@ static bool put_text(struct rest *r, struct value *map, const struct param *p, c
         if (!scan_u64(&text, &v.uint) || text[0] != '\0')
             return REST_REFUSE(r, "the parameter `%s` must be a whole number from 0 on", p->name);
     }
-    return put_once(r, map, p, v);
+    return put_once(r, map, p->name, v);
 }
 
 static bool read_path(struct rest *r, const struct value *in_path)
@@ -102,9 +105,9 @@ static bool read_body(struct rest *r)
         const struct value_pair *given = &r->body->pairs[i];
         const struct param *p = param_in(r->method->params, given->key.str);
 
-        if (!is_at(r, p, PLACE_BODY))
+        if (!is_at(r, p, PLACE_BODY) && flag_find(r->method->name, given->key.str) == NULL)
             return refuse_unknown(r, given->key.str, PLACE_BODY);
-        if (!put_once(r, &r->params, p, given->value))
+        if (!put_once(r, &r->params, given->key.str, given->value))
             return false;
     }
     return true;
@@ -138,6 +141,14 @@ static bool read_conditions(struct rest *r)
     if (none_match != NULL &&
         (strcmp(none_match, "*") != 0 || e->body == NULL || (e->traits & ENDPOINT_CREATES) == 0))
         return REST_REFUSE(r, "If-None-Match must be *, on a PUT of a group or resource");
+    /* The steps of a plan are many calls, and the cluster remembers no answer for all of them. With
+     * a condition, the repetition of a plan that has changed something is refused. */
+    if (e->body != NULL && http_header(r->x, "Idempotency-Key") != NULL && r->expect == 0 &&
+        !r->must_be_new && !value_is_true(&r->options, "dry_run"))
+        return REST_REFUSE(r,
+                           "PUT %s needs no Idempotency-Key: a repetition finds all equal. To keep "
+                           "it from undoing a later change, send If-Match with an ETag",
+                           e->path);
     return true;
 }
 

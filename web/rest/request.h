@@ -40,8 +40,12 @@ bool rest_read_request(struct rest *r, const struct value *in_path);
 bool rest_body_is_toml(const struct rest *r);
 
 /* Replace what JSON cannot say in the map `params` of a call to `m`: hexadecimal texts and
- * instructions become bytes, also within steps. (decode.c) */
+ * instructions become bytes, named flags become `flags`, and words in properties become numbers,
+ * also within steps. (decode.c) */
 bool rest_decode(struct rest *r, const struct method *m, struct value *params);
+/* Do that for the map `properties`, which is one of `params`. (properties.c) */
+bool rest_decode_properties(struct rest *r, const struct method *m, const struct value *params,
+                            struct value *properties);
 
 /* ---------------------------------------------------------------------- call.c */
 

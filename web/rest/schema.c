@@ -92,6 +92,9 @@ struct value schema_of_type(struct arena *a, const char *type)
         struct value schema = typed(a, plain[i].type, nullable);
         if (plain[i].key != NULL)
             tree_put(a, &schema, plain[i].key, tree_text(plain[i].value));
+        /* Without this, generators of clients take an object for one that has no fields. */
+        if (strcmp(type, "map") == 0)
+            tree_put(a, &schema, "additionalProperties", tree_bool(true));
         return schema;
     }
     return reference(a, type, nullable);
@@ -103,6 +106,10 @@ struct value schema_of_fields(struct arena *a, const char *fields)
     struct value items = words_of(a, fields, " ");
 
     for (uint32_t i = 0; i < items.len; i++) {
+        if (value_is_str(&items.items[i], "...")) {
+            tree_put(a, &schema, "additionalProperties", tree_bool(true));
+            continue;
+        }
         bool optional = items.items[i].str[0] == '~';
         struct value halves = words_of(a, items.items[i].str + optional, ":");
         struct value names = words_of(a, halves.items[0].str, ",");

@@ -2,7 +2,8 @@
  *
  *     type     int, text, bool, bytes, map or any; the name of a schema; [type], a list;
  *              {type}, a map from names; a|b, one of these words; `?` after any of them: or null
- *     fields   "name,name:type ~name:type ..."; `~`: the fields of that item may be missing
+ *     fields   items such as "name,name:type ~name:type"; `~`: the fields of that item may be
+ *              missing; the item `...`: there are other fields, too
  *
  * Results are in the arena. Any thread. */
 #ifndef HOLDFAST_WEB_REST_SCHEMA_H

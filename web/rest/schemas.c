@@ -11,16 +11,24 @@
 const struct schema schemas[] = {
     {"Problem", "Why a request was refused (RFC 9457). `code` is the error number of Windows.",
      "title,detail:text status,code:int ~type:text ~advice:text?"},
+    {"Login", "`name` and `password` of an account, or a `token`.", "~name,password,token:text"},
+    {"Session", "The caller, and how it is known.",
+     "name:text role:read|operate|full kind:anonymous|password|token|certificate"},
     {"Change", "A change that was accepted. With 202, `index` is the id of its operation.",
      "changed:bool code,index:int detail:text ~warning:text"},
     {"Definition", "What a cluster is to have: see definitions.md.",
      "~cluster:map ~fence,node,network,group:{map}"},
     {"Difference", "An object that is not as it is to be.",
-     "action:create|change|delete|keep object,name:text group:text? settings:[map] "
+     "action:create|change|delete|keep object,name:text group:text? settings:[Setting] "
      "at_next_start:bool"},
+    {"Setting", "A setting that differs; null stands for none.", "name:text from,to:any"},
+    {"PlannedStep", "A call of a plan, and the name of its object.", "method,name:text"},
+    {"PlannedEffect", "What a plan does to a group.",
+     "name,state:text state_before,owner_before,owner,wait:text?"},
     {"Made", "What a PUT has done, or with `dry_run` would do.",
      "index:int? changed,rehearsed,applied:bool "
-     "differences:[Difference] steps,groups:[map] unmet:[Unmet] warnings:[text]"},
+     "differences:[Difference] steps:[PlannedStep] groups:[PlannedEffect] unmet:[Unmet] "
+     "warnings:[text]"},
     {"Unmet", "A resource that is not as the definition wants it, and that no step brings there.",
      "name,group,state,text:text kind:not-started|not-stopped|not-restarted"},
     {"Author", "The command of a client that led to something.",
@@ -120,7 +128,7 @@ const struct schema schemas[] = {
     {"Risk", "What the loss of each node would do now.",
      "index:int mark:" MARK " text:text nodes:[map]"},
 
-    {"Step", "A changing call, with its parameters beside `method`.", "method:text"},
+    {"Step", "A changing call, with its parameters beside `method`.", "method:text ..."},
     {"StepReply", "What a step would be answered.", "code:int name,message,detail:text"},
     {"Effect", "What would become of a group.",
      "name,state,persistent,cause:text owner,owner_before,state_before,wait,stays:text? "

@@ -1,0 +1,71 @@
+/* Lets each call take properties as a definition does: words, times and switches for numbers. The
+ * daemon takes only the numbers. */
+#include <inttypes.h>
+
+#include "base/error.h"
+#include "base/secret.h"
+#include "definition/property.h"
+#include "resources/types/types.h"
+#include "web/rest/request.h"
+
+/* Get the type of the resource that `params` create or name. Returns NULL if it cannot be had: the
+ * call itself is then refused, or gets the properties as they are. */
+static const struct type *type_of(struct rest *r, const struct value *params)
+{
+    struct value named = rest_named(r->arena, tree_text_at(params, "name"));
+    const char *name = tree_text_at(params, "type");
+    const struct value *answer;
+
+    if (name[0] == '\0') {
+        if (rest_try(r, "resource.get", &named, r->arena, &answer) != 0)
+            return NULL;
+        name = tree_text_at(answer, "type");
+    }
+    if (!type_is_member(name))
+        return type_find(name);
+    named = rest_named(r->arena, name);
+    return rest_try(r, "type.get", &named, r->arena, &answer) == 0
+               ? type_of_answer(r->arena, answer)
+               : NULL;
+}
+
+static bool take_number(struct rest *r, const struct property_info *info, struct value *v)
+{
+    int64_t number;
+
+    if (v->type == VALUE_BOOL && info->max == 1)
+        *v = tree_number(v->boolean);
+    if (v->type != VALUE_STR || v->len == 0 || value_is_str(v, SECRET_MASK))
+        return true;
+    if (!measure_read(&info->measure, v->str, &number))
+        return REST_REFUSE(r, "%s must be %s", info->name, measure_wants(r->arena, &info->measure));
+    /* The daemon takes a negative number as a text. */
+    *v = number < 0 ? tree_text(arena_printf(r->arena, "%" PRId64, number)) : tree_number(number);
+    return true;
+}
+
+bool rest_decode_properties(struct rest *r, const struct method *m, const struct value *params,
+                            struct value *properties)
+{
+    const char *noun = arena_strndup(r->arena, m->name, strcspn(m->name, "."));
+    bool may_have_type = strcmp(noun, "resource") == 0;
+    struct value decoded = TREE_MAP;
+    const struct type *type = NULL;
+
+    for (uint32_t i = 0; i < properties->len; i++) {
+        struct value_pair p = properties->pairs[i];
+        struct property_info info;
+        bool is_known = property_find(noun, NULL, p.key.str, &info);
+
+        if (!is_known && may_have_type) {
+            type = type_of(r, params);
+            may_have_type = false;
+        }
+        is_known = is_known || (type != NULL && property_find(noun, type, p.key.str, &info));
+        if (is_known && info.kind == SETTING_DWORD && !take_number(r, &info, &p.value))
+            return false;
+        tree_put(r->arena, &decoded, p.key.str, p.value);
+    }
+    *properties = decoded;
+    return true;
+}
