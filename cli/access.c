@@ -28,6 +28,14 @@ const char *text_last_seen(struct arena *a, const struct value *seen)
                         text_is_known(address) ? address : "", text_field(a, seen, "node"));
 }
 
+void table_add_access(struct table *t, struct arena *a, const struct value *entry)
+{
+    if (value_is_true(entry, "denied"))
+        table_add_styled(t, "denied", STYLE_BAD);
+    else
+        table_add(t, text_field(a, entry, "access"));
+}
+
 void show_unanswered(const struct cli *cli, struct arena *a, const struct value *answer)
 {
     const struct value *nodes = value_get_array(answer, "unanswered");
@@ -61,10 +69,7 @@ static void show_entries(const struct cli *cli, struct arena *a, const struct va
 
         table_add(&t, text_field(a, e, "name"));
         table_add(&t, text_field(a, e, "kind"));
-        if (value_is_true(e, "denied"))
-            table_add_styled(&t, "denied", STYLE_BAD);
-        else
-            table_add(&t, text_field(a, e, "access"));
+        table_add_access(&t, a, e);
         table_add(&t, account_name(cli, a, text_field(a, e, "name")));
         table_add(&t, text_is_known(text_field(a, e, "by")) ? text_field(a, e, "by") : NULL);
         table_add(&t, text_key(a, e));

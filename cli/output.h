@@ -187,6 +187,8 @@ void show_resource_table(const struct cli *cli, struct arena *a, const struct va
 void show_interface_table(const struct cli *cli, struct arena *a, const struct value *interfaces);
 /* Get "2 min ago, from 10.0.0.7 at n2" for the `last_seen` of an entry; NULL if `seen` is. */
 const char *text_last_seen(struct arena *a, const struct value *seen);
+/* Add the cell with the access that an entry of access.list gives, or "denied". */
+void table_add_access(struct table *t, struct arena *a, const struct value *entry);
 /* Warn of the nodes in the field `unanswered`, which could not be asked whom they have seen. */
 void show_unanswered(const struct cli *cli, struct arena *a, const struct value *answer);
 /* Print an event in one line; with --verbose also its command and candidates. */

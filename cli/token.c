@@ -50,21 +50,16 @@ int run_token_create(struct cli *cli)
 
 static void show_tokens(const struct cli *cli, struct arena *a, const struct value *tokens)
 {
-    static const struct column columns[] = {
-        {.title = "NAME"},
-        {.title = "ACCESS"},
-        {.title = "BY"},
-        {.title = "LAST SEEN", .optional = true},
-    };
+    static const struct column columns[] = {{.title = "NAME"},
+                                            {.title = "ACCESS"},
+                                            {.title = "BY"},
+                                            {.title = "LAST SEEN", .optional = true}};
     struct table t;
 
     table_init(&t, a, columns, 4);
     for (const struct value *e = tokens->items; e < tokens->items + tokens->len; e++) {
         table_add(&t, plain_name(text_field(a, e, "name")));
-        if (value_is_true(e, "denied"))
-            table_add_styled(&t, "denied", STYLE_BAD);
-        else
-            table_add(&t, text_field(a, e, "access"));
+        table_add_access(&t, a, e);
         table_add(&t, text_field(a, e, "by"));
         table_add(&t, text_last_seen(a, value_get_map(e, "last_seen")));
     }

@@ -45,18 +45,15 @@ static void from_common(const struct common_property *p, const struct common_mea
 
 static bool object_of(const char *noun, enum object_kind *ret)
 {
-    static const struct {
-        const char *noun;
-        enum object_kind object;
-    } objects[] = {{"cluster", OBJECT_CLUSTER},
-                   {"node", OBJECT_NODE},
-                   {"network", OBJECT_NETWORK},
-                   {"group", OBJECT_GROUP},
-                   {"resource", OBJECT_RESOURCE}};
+    static const char *const nouns[] = {[OBJECT_CLUSTER] = "cluster",
+                                        [OBJECT_NODE] = "node",
+                                        [OBJECT_NETWORK] = "network",
+                                        [OBJECT_GROUP] = "group",
+                                        [OBJECT_RESOURCE] = "resource"};
 
-    for (size_t i = 0; i < sizeof objects / sizeof objects[0]; i++) {
-        *ret = objects[i].object;
-        if (strcmp(objects[i].noun, noun) == 0)
+    for (enum object_kind kind = 0; kind < sizeof nouns / sizeof nouns[0]; kind++) {
+        *ret = kind;
+        if (nouns[kind] != NULL && strcmp(nouns[kind], noun) == 0)
             return true;
     }
     return false;
