@@ -116,90 +116,94 @@ static int limited_print(void *to, enum width w, const void *format, va_list arg
     return min(len, WSPRINTF_SIZE - 1);
 }
 
-/* Define a function that returns `call`. Its parameters end with `format` and `...` or a list. */
+/* Define a function that returns `call`. Its parameters end with `format` and `...` or a list.
+ * The assertion at the end takes the semicolon that makes each use a declaration of its own. */
 #define VARIADIC(name, call, ...)             \
     int name(__VA_ARGS__, ...)                \
     {                                         \
         int result;                           \
         WITH_ARGUMENTS(result, format, call); \
         return result;                        \
-    }
+    }                                         \
+    _Static_assert(true, #name)
 #define LISTED(name, call, ...)              \
     int name(__VA_ARGS__, va_list arguments) \
     {                                        \
         return call;                         \
-    }
+    }                                        \
+    _Static_assert(true, #name)
 
 /* The standard's functions. */
 VARIADIC(holdfast_kinds_fprintf, stream_print(stream, NARROW, kinds, format, arguments),
-         holdfast_kinds kinds, FILE *stream, const char *format)
+         holdfast_kinds kinds, FILE *stream, const char *format);
 VARIADIC(holdfast_kinds_fwprintf, stream_print(stream, WIDE, kinds, format, arguments),
-         holdfast_kinds kinds, FILE *stream, const wchar_t *format)
+         holdfast_kinds kinds, FILE *stream, const wchar_t *format);
 VARIADIC(holdfast_kinds_snprintf, buffer_print(to, size, NARROW, kinds, format, arguments),
-         holdfast_kinds kinds, char *to, size_t size, const char *format)
+         holdfast_kinds kinds, char *to, size_t size, const char *format);
 VARIADIC(holdfast_kinds_swprintf, wide_print(to, size, kinds, format, arguments),
-         holdfast_kinds kinds, wchar_t *to, size_t size, const wchar_t *format)
-LISTED(holdfast_vprintf, stream_print(stdout, NARROW, 0, format, arguments), const char *format)
+         holdfast_kinds kinds, wchar_t *to, size_t size, const wchar_t *format);
+LISTED(holdfast_vprintf, stream_print(stdout, NARROW, 0, format, arguments), const char *format);
 LISTED(holdfast_vfprintf, stream_print(stream, NARROW, 0, format, arguments), FILE *stream,
-       const char *format)
+       const char *format);
 LISTED(holdfast_vsprintf, buffer_print(to, SIZE_MAX, NARROW, 0, format, arguments), char *to,
-       const char *format)
+       const char *format);
 LISTED(holdfast_vsnprintf, buffer_print(to, size, NARROW, 0, format, arguments), char *to,
-       size_t size, const char *format)
+       size_t size, const char *format);
 LISTED(holdfast_vswprintf, wide_print(to, size, WINDOWS, format, arguments), wchar_t *to,
-       size_t size, const wchar_t *format)
+       size_t size, const wchar_t *format);
 
 /* Microsoft's functions for streams. */
-VARIADIC(printf_s, vfprintf_s(stdout, format, arguments), const char *format)
-VARIADIC(fprintf_s, vfprintf_s(stream, format, arguments), FILE *stream, const char *format)
+VARIADIC(printf_s, vfprintf_s(stdout, format, arguments), const char *format);
+VARIADIC(fprintf_s, vfprintf_s(stream, format, arguments), FILE *stream, const char *format);
 LISTED(vfprintf_s, stream_print(stream, NARROW, WINDOWS, format, arguments), FILE *stream,
-       const char *format)
-VARIADIC(wprintf_s, stream_print(stdout, WIDE, WINDOWS, format, arguments), const wchar_t *format)
-LISTED(vwprintf_s, stream_print(stdout, WIDE, WINDOWS, format, arguments), const wchar_t *format)
+       const char *format);
+VARIADIC(wprintf_s, stream_print(stdout, WIDE, WINDOWS, format, arguments), const wchar_t *format);
+LISTED(vwprintf_s, stream_print(stdout, WIDE, WINDOWS, format, arguments), const wchar_t *format);
 VARIADIC(fwprintf_s, stream_print(stream, WIDE, WINDOWS, format, arguments), FILE *stream,
-         const wchar_t *format)
+         const wchar_t *format);
 LISTED(vfwprintf_s, stream_print(stream, WIDE, WINDOWS, format, arguments), FILE *stream,
-       const wchar_t *format)
+       const wchar_t *format);
 
 /* Microsoft's functions for narrow buffers. */
 VARIADIC(sprintf_s, checked_print(to, size, size, NARROW, format, arguments), char *to, size_t size,
-         const char *format)
+         const char *format);
 LISTED(vsprintf_s, checked_print(to, size, size, NARROW, format, arguments), char *to, size_t size,
-       const char *format)
+       const char *format);
 VARIADIC(_snprintf_s, checked_print(to, size, count, NARROW, format, arguments), char *to,
-         size_t size, size_t count, const char *format)
+         size_t size, size_t count, const char *format);
 LISTED(_vsnprintf_s, checked_print(to, size, count, NARROW, format, arguments), char *to,
-       size_t size, size_t count, const char *format)
+       size_t size, size_t count, const char *format);
 LISTED(vsnprintf_s, checked_print(to, size, count, NARROW, format, arguments), char *to,
-       size_t size, size_t count, const char *format)
+       size_t size, size_t count, const char *format);
 VARIADIC(_snprintf, unterminated_print(to, size, NARROW, format, arguments), char *to, size_t size,
-         const char *format)
+         const char *format);
 LISTED(_vsnprintf, unterminated_print(to, size, NARROW, format, arguments), char *to, size_t size,
-       const char *format)
-VARIADIC(_scprintf, buffer_print(NULL, 0, NARROW, WINDOWS, format, arguments), const char *format)
-LISTED(_vscprintf, buffer_print(NULL, 0, NARROW, WINDOWS, format, arguments), const char *format)
-VARIADIC(wsprintfA, limited_print(to, NARROW, format, arguments), char *to, const char *format)
-LISTED(wvsprintfA, limited_print(to, NARROW, format, arguments), char *to, const char *format)
+       const char *format);
+VARIADIC(_scprintf, buffer_print(NULL, 0, NARROW, WINDOWS, format, arguments), const char *format);
+LISTED(_vscprintf, buffer_print(NULL, 0, NARROW, WINDOWS, format, arguments), const char *format);
+VARIADIC(wsprintfA, limited_print(to, NARROW, format, arguments), char *to, const char *format);
+LISTED(wvsprintfA, limited_print(to, NARROW, format, arguments), char *to, const char *format);
 
 /* Microsoft's functions for wide buffers. */
 VARIADIC(swprintf_s, checked_print(to, size, size, WIDE, format, arguments), wchar_t *to,
-         size_t size, const wchar_t *format)
+         size_t size, const wchar_t *format);
 LISTED(vswprintf_s, checked_print(to, size, size, WIDE, format, arguments), wchar_t *to,
-       size_t size, const wchar_t *format)
+       size_t size, const wchar_t *format);
 VARIADIC(_snwprintf_s, checked_print(to, size, count, WIDE, format, arguments), wchar_t *to,
-         size_t size, size_t count, const wchar_t *format)
+         size_t size, size_t count, const wchar_t *format);
 LISTED(_vsnwprintf_s, checked_print(to, size, count, WIDE, format, arguments), wchar_t *to,
-       size_t size, size_t count, const wchar_t *format)
+       size_t size, size_t count, const wchar_t *format);
 VARIADIC(_snwprintf, unterminated_print(to, size, WIDE, format, arguments), wchar_t *to,
-         size_t size, const wchar_t *format)
+         size_t size, const wchar_t *format);
 LISTED(_vsnwprintf, unterminated_print(to, size, WIDE, format, arguments), wchar_t *to, size_t size,
-       const wchar_t *format)
-VARIADIC(_scwprintf, buffer_print(NULL, 0, WIDE, WINDOWS, format, arguments), const wchar_t *format)
-LISTED(_vscwprintf, buffer_print(NULL, 0, WIDE, WINDOWS, format, arguments), const wchar_t *format)
-VARIADIC(wsprintfW, limited_print(to, WIDE, format, arguments), wchar_t *to, const wchar_t *format)
-LISTED(wvsprintfW, limited_print(to, WIDE, format, arguments), wchar_t *to, const wchar_t *format)
+       const wchar_t *format);
+VARIADIC(_scwprintf, buffer_print(NULL, 0, WIDE, WINDOWS, format, arguments),
+         const wchar_t *format);
+LISTED(_vscwprintf, buffer_print(NULL, 0, WIDE, WINDOWS, format, arguments), const wchar_t *format);
+VARIADIC(wsprintfW, limited_print(to, WIDE, format, arguments), wchar_t *to, const wchar_t *format);
+LISTED(wvsprintfW, limited_print(to, WIDE, format, arguments), wchar_t *to, const wchar_t *format);
 VARIADIC(_swprintf, wide_print(to, SIZE_MAX, WINDOWS, format, arguments), wchar_t *to,
-         const wchar_t *format)
+         const wchar_t *format);
 
 int _putws(const wchar_t *text)
 {
