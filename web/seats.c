@@ -201,7 +201,8 @@ static bool has_room(const struct seat *seat, enum seat_state state)
     if (state == SEAT_WORKING)
         return all < WORKING_MAX && own < WORKING_PER_PEER_MAX && has_room_for_body(seat);
     if (state == SEAT_AWAITING)
-        return seat->state == state || (all < WAITERS_MAX && own < WAITERS_PER_PEER_MAX);
+        return seat->state == state || (all < WAITERS_MAX && own < WAITERS_PER_PEER_MAX &&
+                                        seat->held_bytes <= SMALL_BODY_BYTES);
     return state != SEAT_STREAMING || (all < STREAMS_MAX && own < STREAMS_PER_PEER_MAX);
 }
 

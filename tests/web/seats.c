@@ -62,6 +62,19 @@ Test(seats, the_oldest_that_waits_of_the_address_with_most_makes_room)
     cr_assert_not(seat_enter(oldest, SEAT_WORKING));
 }
 
+Test(seats, those_who_wait_for_the_cluster_leave_handlers_and_memory_to_the_others)
+{
+    struct seat *laden = comes("laden");
+
+    seat_hold(laden, SMALL_BODY_BYTES + 1);
+    cr_assert_not(seat_enter(laden, SEAT_AWAITING));
+    for (unsigned i = 0; i < WAITERS_MAX; i++)
+        cr_assert(seat_enter(comes(i < WAITERS_PER_PEER_MAX ? "one" : "other"), SEAT_AWAITING));
+    cr_assert_not(seat_enter(comes("third"), SEAT_AWAITING));
+    for (unsigned i = 0; i < WORKING_PER_PEER_MAX; i++)
+        cr_assert(seat_enter(comes("one"), SEAT_WORKING));
+}
+
 Test(seats, one_address_leaves_handlers_to_the_others)
 {
     for (unsigned i = 0; i < WORKING_PER_PEER_MAX; i++)
