@@ -33,6 +33,9 @@ SLOW = 4 if MODE != "release" else 1  # Sanitizers make everything slower.
 # For tests in which no healthy node may lose its lease, or with it its services: what the
 # profile gives is for release builds, and is held to there.
 ROOMY_LEASE_MS = 2000 * SLOW if MODE != "release" else None
+# For dozens of nodes on two processors, with a lease of a minute. A dial is given up after
+# election_ms: with the profile's, the 4,032 handshakes of 64 nodes are begun again without end.
+CROWDED_TIMES = {"election_ms": 8000, "heartbeat_ms": 1600, "pulse_ms": 5000}
 
 # Tests neither see the user's own logins, nor leave any there.
 LOGINS = os.environ["HOLDFAST_LOGINS"] = tempfile.mkdtemp(prefix="holdfast-logins-")
@@ -142,17 +145,18 @@ def wait_for(condition, seconds=30, describe=None):
 
 class Cluster:
     def __init__(self, count=3, profile="default", directory=None, small_disks=0, freezable=False,
-                 lease_ms=None, mounts=None, secured=True):
+                 lease_ms=None, mounts=None, secured=True, times=None):
         """`small_disks`: MiB of a tmpfs of its own for each node (needs root). `freezable`: the
         folder of each is a file system that fsfreeze(8) knows (the same). `lease_ms`:
-        instead of the profile's. `mounts`: nodes get mounts of their own, "shared", which lets
-        services run in a PID namespace, or "private", which does not (needs root). `secured`
-        false: an open cluster, whose ports take plain calls from anybody."""
+        instead of the profile's; `times` has other keys of [timing]. `mounts`: nodes get mounts of
+        their own, "shared", which lets services run in a PID namespace, or "private", which does
+        not (needs root). `secured` false: an open cluster, whose ports take plain calls from
+        anybody."""
         self.secured = secured
         self.mounts = ["unshare", "--mount", "--propagation", mounts] if mounts else []
         self.small_disks = small_disks
         self.freezable = freezable
-        self.lease_ms = lease_ms
+        self.times = {**({"lease_ms": lease_ms} if lease_ms else {}), **(times or {})}
         self.count = count
         self.profile = profile
         self.names = [f"n{i}" for i in range(1, count + 1)]
@@ -165,7 +169,8 @@ class Cluster:
 
     def timing(self):
         """What the file of a node that joins has about it: the same as all others."""
-        return f"[timing]\nlease_ms = {self.lease_ms}\n" if self.lease_ms else ""
+        keys = "".join(f"{key} = {ms}\n" for key, ms in self.times.items())
+        return f"[timing]\n{keys}" if keys else ""
 
     def mount_disks(self):
         for n in self.names:
@@ -182,9 +187,9 @@ class Cluster:
         try:
             if self.small_disks or self.freezable:
                 self.mount_disks()
+            times = [word for key, ms in self.times.items() for word in ("--timing", f"{key}={ms}")]
             made = self.script("up", "-n", str(self.count), "--profile", self.profile, "--mode",
-                               MODE, *(["--lease-ms", str(self.lease_ms)] if self.lease_ms else []),
-                               *([] if self.secured else ["--open"]), check=False)
+                               MODE, *times, *([] if self.secured else ["--open"]), check=False)
             assert made.returncode == 0, made.stderr + made.stdout
         except BaseException:
             self.__exit__(True, None, None)

@@ -9,13 +9,13 @@ import pytest
 
 from browser import Browser
 from console import WebCluster
-from harness import Client
+from harness import CROWDED_TIMES, Client
 from shop import crowd, furnish
 
 pytestmark = pytest.mark.skipif(not os.environ.get("HOLDFAST_TEST_LONG"),
                                 reason="long: make test-web")
 
-NODES = int(os.environ.get("HOLDFAST_TEST_NODES", 16))  # Two cores cannot carry 64 daemons.
+NODES = int(os.environ.get("HOLDFAST_TEST_NODES", 64))
 GROUPS = int(os.environ.get("HOLDFAST_TEST_GROUPS", 8000))
 ROUNDS = 5
 
@@ -62,7 +62,7 @@ def test_a_failover_is_on_the_page_within_300_ms_of_the_decision(capsys):
 
 
 def test_a_large_cluster_is_painted_within_1_s_and_updated_within_200_ms(capsys):
-    with WebCluster(NODES, lease_ms=60000) as cluster:
+    with WebCluster(NODES, lease_ms=60000, times=CROWDED_TIMES) as cluster:
         names = crowd(cluster, GROUPS, seconds=900)
         client, web = Client(cluster), cluster.web("n1")
         with Browser() as page:
