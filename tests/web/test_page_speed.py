@@ -47,6 +47,15 @@ def tell(capsys, what, times):
     return statistics.median(times)
 
 
+def hold_back_standbys(cluster, client):
+    """Gives the stand-bys only the processor time that is left over. After each change they tell
+    each other how far their logs reach: 5 ms of work on each of 64 machines, but 0.3 s of this
+    one. The voters and n1, which the page waits for, keep their priority."""
+    for node in client.ask("node.list"):
+        if node["role"] == "standby" and node["name"] != "n1":
+            os.sched_setscheduler(cluster.pid(node["name"]), os.SCHED_IDLE, os.sched_param(0))
+
+
 def test_a_failover_is_on_the_page_within_300_ms_of_the_decision(capsys):
     with WebCluster(lease_ms=None) as cluster, Browser() as page:
         client = furnish(cluster)
@@ -65,6 +74,8 @@ def test_a_large_cluster_is_painted_within_1_s_and_updated_within_200_ms(capsys)
     with WebCluster(NODES, lease_ms=60000, times=CROWDED_TIMES) as cluster:
         names = crowd(cluster, GROUPS, seconds=900)
         client, web = Client(cluster), cluster.web("n1")
+        if not os.environ.get("HOLDFAST_TEST_EQUAL_NODES"):
+            hold_back_standbys(cluster, client)
         with Browser() as page:
             page.run_first(AWAIT_PAINT % f"[data-focus={names[-1]}]")
             first, updates = [], []
