@@ -3,6 +3,7 @@ every answer is read, and every button is pressed and its preview confirmed."""
 
 import os
 import re
+import time
 
 import pytest
 from selenium.webdriver.common.keys import Keys
@@ -16,6 +17,11 @@ from visitor import Visitor, card
 long = pytest.mark.skipif(not os.environ.get("HOLDFAST_TEST_LONG"), reason="long: make test-web")
 
 HTML = '<img src=x onerror="alert(1)">/?#&\''
+
+# The keys that fill in a date depend on the browser's language.
+PICK_TIME = """const [field, ms] = arguments;
+    field.valueAsNumber = Math.floor(ms / 1000 - new Date().getTimezoneOffset() * 60) * 1000;
+    field.dispatchEvent(new Event('change'))"""
 
 
 class Tour(Visitor):
@@ -130,6 +136,22 @@ class Tour(Visitor):
         assert page.text(".log").count("ready to accept connections") == 1
         self.close_dialogs()
 
+    def reads_the_log_of_the_node_before(self):
+        page = self.page
+        self.client.change("group.create", name="cache", preferred=["n1", "n2"])
+        self.client.change("resource.create", name="redis", group="cache", type="process",
+                           properties={"CommandLine": "exec sleep 9999", "RestartThreshold": 0})
+        self.client.change("group.online", name="cache", node="n1")
+        self.see("cache", "n1")
+        self.client.change("resource.fail", name="redis")
+        page.wait_text("cache Online", within=card("n2"))
+        page.press("cache", within="#places")
+        page.press("Its log")
+        page.press("Its log there")
+        page.wait_text("The log of redis on n1", "--follow --node n1", within=DIALOG)
+        self.close_dialogs()
+        self.client.change("group.offline", name="cache")
+
     def shows_html_as_text_and_cancels(self):
         page = self.page
         self.client.change("group.create", name=HTML, preferred=["n2"])
@@ -199,6 +221,7 @@ class Tour(Visitor):
         page = self.page
         page.press("n1 was lost", within="#stories")
         page.wait_text("The nodes that were considered", "was chosen", within=DIALOG)
+        page.press("For postgres")
         page.element(".events summary").click()
         page.wait_text("Up → Down", within=".events")
         page.check()
@@ -226,6 +249,8 @@ class Tour(Visitor):
                   "the slider to reach the oldest story")
         page.keys(Keys.HOME)  # The slider has the focus.
         page.wait_count("[data-focus=postgres]", 0)
+        page.run(PICK_TIME, page.element("#past [type=datetime-local]"), time.time() * 1000)
+        page.wait_count("[data-focus=postgres]", 1)
         page.driver.back()
         self.see("postgres", "n3")
         page.press("Earlier…", within="#stories")
@@ -238,6 +263,7 @@ class Tour(Visitor):
         assert self.client.change("fence.create", name="pdu", properties=agent) == 0
         assert self.client.change("fence.level", name="n1", level=1, devices=["pdu:n1"]) == 0
         page.press("n1", within="#places")
+        assert page.wait_text("What you can do", within=DIALOG).count("silen") == 1
         page.press("Fence…")
         self.confirm("Fence n1", "holdfast fence node n1", outcome="Done: n1 was fenced")
 
@@ -294,6 +320,7 @@ def test_an_operator_finds_every_answer_and_every_button(look):
         tour.moves_it_back_knowing_how_long_that_takes()
         tour.mends_a_group_that_has_failed()
         tour.works_on_resources()
+        tour.reads_the_log_of_the_node_before()
         tour.shows_html_as_text_and_cancels()
         tour.drains_and_resumes_a_node()
         tour.watches_the_owner_die()

@@ -184,7 +184,7 @@ interface ClusterNode {
     fenceable?: boolean;
     fencing?: string;
     quarantined_until_ms?: number;
-    lapse?: {down_ms?: number, unheard_ms?: number, why?: Why};
+    lapse?: {down_index?: number, down_ms?: number, unheard_ms?: number, why?: Why};
 }
 
 interface Operation {

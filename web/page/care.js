@@ -4,7 +4,7 @@ import { problemOf } from './api.js';
 import { ago, lasting } from './clock.js';
 import { h } from './dom.js';
 import { logButton } from './logs.js';
-import { button, counted, ended, mark, prose, sentence } from './parts.js';
+import { button, counted, ended, mark, prose, sentence, severityMark } from './parts.js';
 import { knownPeers, otherPages } from './peers.js';
 import { actionButton } from './preview.js';
 import { redraw, state } from './state.js';
@@ -20,8 +20,7 @@ const ITEMS_SHOWN = 4;
 let unfolded = false;
 
 /** @type {(item: Item) => Mark} */
-const markOf = ({ severity }) => severity === 'critical' || severity === 'warning' ? severity :
-    'notice';
+const markOf = item => severityMark(item.severity);
 
 /** @type {(group: string) => Promise<string>} */
 const resourceToRead = group =>

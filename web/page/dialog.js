@@ -29,7 +29,13 @@ const dialogs = new Map();
 let opened = 0;
 
 export function drawDialogs() {
-    dialogs.forEach(({ view }, element) => patch(element, view));
+    dialogs.forEach(({ view }, element) => {
+        patch(element, view);
+        // A text that scrolls needs a stop of the Tab key, and not every browser gives it one.
+        const body = element.querySelector('.body');
+        if (body && body.scrollHeight > body.clientHeight)
+            body.setAttribute('tabindex', '0');
+    });
 }
 
 /** Makes the address name the topmost subject; the browser's Back leads to the one before. */

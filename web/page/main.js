@@ -1,5 +1,6 @@
 // Starts the page, and draws its parts whenever the state has changed or a second has passed.
 import { addressed } from './address.js';
+import { oneAtATime } from './api.js';
 import { careView } from './care.js';
 import { drawDialogs } from './dialog.js';
 import { byId, h, patch, rememberFocus } from './dom.js';
@@ -41,6 +42,7 @@ function draw() {
     patch(byId('login'), loggedOut && loginView);
     byId('places-section').hidden = !overview.nodes;
     byId('stories-section').hidden = !overview.stories;
+    byId('outcomes').hidden = state.atMs !== null; // They speak of the present.
     document.title = tabTitle(overview);
     for (const [id, view] of Object.entries(VIEWS)) {
         // An answer that one part cannot read must not take the other parts with it.
@@ -57,14 +59,17 @@ function draw() {
 
 function readAddress() {
     readMoment();
-    readSubject();
+    if (addressed('token') === null)
+        readSubject();
+    else
+        startSession();
 }
 
 on('draw', draw);
 on('refused', sessionEnded);
 on('entered', readSubject);
-addEventListener('hashchange', () => addressed('token') === null ? readAddress() : startSession());
-setInterval(checkSession, CHECK_SESSION_MS);
+addEventListener('hashchange', readAddress);
+setInterval(oneAtATime(checkSession), CHECK_SESSION_MS);
 setInterval(() => document.hidden || draw(), 1000);
 startFollowing();
 startFinding();

@@ -18,6 +18,10 @@ export const MARKS = {
 /** @type {(name?: Mark) => Mark} */
 export const knownMark = name => name && name in MARKS ? name : 'unknown';
 
+/** @type {(severity?: string) => Mark} */
+export const severityMark = severity =>
+    severity === 'critical' || severity === 'warning' ? severity : 'notice';
+
 /** @type {(name?: Mark) => View} */
 export function mark(name) {
     const known = knownMark(name),

@@ -2,7 +2,7 @@
 import { path, read } from './api.js';
 import { ago } from './clock.js';
 import { h } from './dom.js';
-import { author, ended, note, prose, sentence, stateText } from './parts.js';
+import { author, ended, note, prose, sentence, severityMark, stateText } from './parts.js';
 import { learnTypes } from './types.js';
 
 /** @typedef {import('./dom.js').View} View */
@@ -24,7 +24,7 @@ export async function askWhyWithTypes(kind, name) {
  */
 export const itemNotes = ({ attention }, fits, name) => (attention ?? [])
     .filter(item => fits(item) && item.names?.includes(name))
-    .map(({ severity, title, text, advice }) => note(severity === 'notice' ? 'notice' : 'warning',
+    .map(({ severity, title, text, advice }) => note(severityMark(severity),
         h('strong', {}, ended(title)), ' ', prose(sentence(text)),
         advice && [' What you can do: ', prose(ended(advice))]));
 

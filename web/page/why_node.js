@@ -56,18 +56,18 @@ function quarantineView({ quarantined_until_ms: untilMs, departures, departures_
 }
 
 /** @type {(node: ClusterNode) => View} */
-const troubleView = ({ trouble, exposed, drain, fencing }) => [
+const troubleView = ({ state, trouble, exposed, drain, fencing }) => [
     trouble && note('warning', prose(sentence(trouble))),
     exposed && note('notice', h('strong', {}, 'Services could outlive Holdfast. '),
         'If every process of Holdfast there is killed at once, they run on, and may run twice: ',
-        prose(ended(exposed))),
+        prose(ended(exposed)), state === 'Down' && ' Unless it is off, look there now.'),
     drain === 'in-progress' && note('busy', 'It is being drained.'),
     fencing === 'under-way' && note('busy', 'It is being fenced.'),
 ];
 
 /** @type {(node: ClusterNode) => View} */
 function lapseView({ lapse, state }) {
-    const unexplained = state === 'Down' ? 'It has not said why yet.' :
+    const unexplained = state !== 'Down' &&
         'It does not know why: all of Holdfast there, or the machine, was started anew.';
 
     return lapse && h('p', {}, 'It was last lost without notice ',
@@ -82,19 +82,21 @@ function body(answer) {
 
     if (!node)
         return null;
+    // The item of a node that is lost tells the cause already, and for how long it was silent.
+    const isLost = node.state === 'Down' && node.lapse?.down_index === node.why?.index;
+    const isPlain = isLost || PLAIN_CAUSES.includes(node.why?.cause ?? '');
     return [
         oldNote(answer),
         h('p', {}, stateWord(answer, node.state), !isOld(answer) && lasting(node.since_ms), '.',
             !isOld(answer) && standingView(node)),
-        !isOld(answer) && !PLAIN_CAUSES.includes(node.why?.cause ?? '') &&
-        because(`It is ${node.state}`, node.why),
-        troubleView(node),
-        quarantineView(node),
+        !isOld(answer) && !isPlain && because(`It is ${node.state}`, node.why),
         itemNotes(shown(), item => item.object === 'node' && !TOLD.includes(item.kind ?? ''),
             node.name),
+        quarantineView(node),
+        troubleView(node),
         groups.filter(group => group.stays).slice(0, STAYING_TOLD).map(group =>
             note('warning', `The drain has left ${group.name} here: ${ended(group.stays)}`)),
-        lapseView(node),
+        !isLost && lapseView(node),
         node.fencing_why && h('p', {}, `Fencing, ${ago(node.fencing_why.stamp_ms)}: `,
             ended(node.fencing_why.cause_text)),
         groups.length > 0 && h('h3', {}, 'Its groups, and those that a drain took away'),
