@@ -103,10 +103,12 @@ $(BUILD)/holdfast: $(BUILD)/cli/main.o $(CLI) $(PROPERTIES) $(CLIENTNET) $(BASE)
 $(BUILD)/holdfast-web: $(BUILD)/web/main.o $(WEB) $(CALLS) $(DEFINITION) $(PROPERTIES) $(CLIENTNET) $(BASE)
 	@$(if $(V),,echo "  LINK  $@")
 	$(Q)$(CC) $(LDFLAGS) -o $@ $^ $(LIBS_WEB) $(LIBS_CLIENT) $(LIBS_TLS) $(LIBS_BASE)
-# The files of the page, as a table in C. The folder itself is listed, so that a removal counts.
+# AddressSanitizer wraps crypt_r(), and finds the real one only if it is there before PAM loads it.
+LIBS_LOGIN := -lpam $(if $(findstring -fsanitize,$(LDFLAGS)),-Xlinker --no-as-needed -lcrypt)
 $(BUILD)/holdfast-web-login: $(call objects,$(addprefix web/login/,main.c account.c) base/digest.c base/memory.c)
 	@$(if $(V),,echo "  LINK  $@")
-	$(Q)$(CC) $(LDFLAGS) -o $@ $^ -lpam
+	$(Q)$(CC) $(LDFLAGS) -o $@ $^ $(LIBS_LOGIN)
+# The files of the page, as a table in C. The folder itself is listed, so that a removal counts.
 $(BUILD)/web/page.o: scripts/embed web/assets.h $(shell find web/page 2>/dev/null)
 	@mkdir -p $(@D)
 	@$(if $(V),,echo "  EMBED $@")
