@@ -6,6 +6,7 @@ from urllib.parse import quote
 import pytest
 from selenium.webdriver.common.keys import Keys
 
+from accounts import PASSWORD, Accounts
 from browser import DIALOG, Browser
 from console import Web, WebCluster
 from harness import Client
@@ -42,6 +43,18 @@ WITHOUT_EACH_FIELD = """return (async () => {
     }
     return {bad, tried: fields.size};
 })()"""
+
+# A browser sends a request again by itself if a connection that it has used before breaks.
+SEND_ORDERS_TWICE = """const once = window.fetch;
+    window.indexes = [];
+    window.fetch = async (url, options) => {
+        if (options.method !== 'POST' || url.includes('dry_run'))
+            return once(url, options);
+        const answers = [await once(url, options), await once(url, options)];
+        for (const answer of answers)
+            indexes.push((await answer.clone().json()).index);
+        return answers[1];
+    }"""
 
 
 @pytest.fixture(scope="module")
@@ -120,6 +133,41 @@ def test_the_end_of_a_login_is_told_also_where_anybody_may_act(cluster, page):
     page.press("Go on without a login", within="#login")
     page.wait_text("anonymous", "Anybody may act here", within="header")
     page.check()
+
+
+def test_a_visitor_who_has_lost_all_access_can_log_in_as_another(cluster, page, tmp_path):
+    accounts, web = Accounts(tmp_path), Web(cluster, "n1", anonymous=None, recheck_s=0)
+    accounts.add("moe", "holdfast-reader")
+    web.wrapper = accounts.wrapper
+    with web:
+        page.open(web)
+        page.wait_text("Password", within="#login")
+        page.keys("moe", Keys.TAB, PASSWORD, Keys.ENTER)
+        page.wait_text("moe (may only read)", within="header")
+        accounts.change("moe", groups=[])
+        page.driver.refresh()
+        page.wait_text("holdfast-reader", "Password", within="#login")
+        page.driver.get("about:blank")
+
+
+def test_an_order_that_the_browser_sends_twice_is_carried_out_once(cluster, page):
+    page.open(cluster.web("n1"), "#why=resource:ci-1-service")
+    page.press("Restart…")
+    page.run(SEND_ORDERS_TWICE)
+    page.press("Restart ci-1-service")
+    page.wait_text("Done", within="#outcomes")
+    first, second = page.run("return indexes")
+    assert first == second
+
+
+def test_a_dialog_whose_question_hangs_stops_saying_online(cluster, page):
+    page.open(cluster.web("n1"), "#why=group:ci-1")
+    page.wait_text("Online on n1", within=DIALOG)
+    page.run("""window.fetch = url => url.includes('/why/') ? new Promise(() => {}) :
+                    Promise.reject(new TypeError());
+                return import('./state.js').then(({ send }) => send('ask'))""")
+    page.wait_text("lost its connection", within="#verdict")
+    assert "Online" not in page.text(DIALOG)
 
 
 def test_a_dialog_has_an_address_and_shows_properties_but_no_secret(cluster, page):

@@ -40,13 +40,18 @@ function unanswered(error) {
 export const path = (parts, ...values) => String.raw(parts, ...values.map(encodeURIComponent));
 
 /**
- * Sends a request, and returns the response with its body unread.
+ * Sends a request, and returns the response with its body unread. A browser repeats a request by
+ * itself when its connection breaks, so each has a key by which the cluster applies it once.
  * @type {(method: string, target: string, body: object|null, signal: AbortSignal) =>
  *     Promise<Response>}
  */
 export async function open(method, target, body, signal) {
-    // A browser logs each status from 400 on as an error, also one that the page expects.
-    const headers = { 'Content-Type': 'application/json', 'Prefer': 'status=200' };
+    const headers = {
+        'Content-Type': 'application/json',
+        'Idempotency-Key': crypto.getRandomValues(new Uint32Array(4)).join('-'),
+        // A browser logs each status from 400 on as an error, also one that the page expects.
+        'Prefer': 'status=200',
+    };
     const options = { method, headers, signal, body: body && JSON.stringify(body) };
     const response = await fetch(`api/v1${target}`, options).catch(unanswered);
 

@@ -4,7 +4,7 @@ import { addressed, addressWith } from './address.js';
 import { oneAtATime, problemOf } from './api.js';
 import { byId, h, patch, rememberFocus } from './dom.js';
 import { button, note, sentence } from './parts.js';
-import { on, redraw } from './state.js';
+import { isLive, on, redraw } from './state.js';
 
 /** @typedef {import('./dom.js').View} View */
 
@@ -87,7 +87,8 @@ export function openDialog(content) {
     /** @type {T|null} */
     let answer = null;
     let failure = '',
-        question = 0;
+        question = 0,
+        wasLive = true;
 
     const refresh = oneAtATime(async () => {
         const asked = question;
@@ -104,6 +105,14 @@ export function openDialog(content) {
         [answer, failure] = [null, ''];
         redraw();
         refresh();
+    }
+
+    /** The next answer may hang, and the last one must not say Online meanwhile. */
+    function follow() {
+        const hasLapsed = wasLive && !isLive();
+
+        wasLive = isLive();
+        return hasLapsed ? reload() : refresh();
     }
 
     function drop() {
@@ -128,6 +137,6 @@ export function openDialog(content) {
     byId('dialogs').append(element);
     reload();
     element.showModal();
-    on('changed', refresh, life.signal);
+    on('changed', follow, life.signal);
     return { reload, refresh, closed: life.signal };
 }

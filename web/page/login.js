@@ -61,8 +61,10 @@ async function resume() {
     try {
         enter(await request('GET', '/session'));
     } catch (error) {
-        if (problemOf(error).status === 401)
-            return showForm('');
+        const { status, message } = problemOf(error);
+
+        if (REFUSED.includes(status))
+            return showForm(status === 401 ? '' : sentence(message));
         await sleep(RETRY_MS);
         await resume();
     }
