@@ -152,6 +152,14 @@ static void refuse_body(struct request *r)
                  body_bytes_max(r) >> 10);
 }
 
+static bool begin_work(struct request *r)
+{
+    if (seat_enter(r->seat, SEAT_WORKING))
+        return true;
+    http_problem(&r->x, 503, RPC_S_SERVER_TOO_BUSY, "too many requests are under way");
+    return false;
+}
+
 static void on_headers(struct request *r, enum http_kind kind)
 {
     const char *length = http_header(&r->x, "Content-Length");
@@ -162,8 +170,11 @@ static void on_headers(struct request *r, enum http_kind kind)
         return;
     }
     request_read_query(r);
-    if (r->x.status == 0)
+    /* The daemon and PAM may take long to tell who asks. That time is not the caller's. */
+    if (r->x.status == 0 && begin_work(r)) {
         r->route = routes_admit(&r->x);
+        seat_enter(r->seat, SEAT_READING);
+    }
     if (r->x.status == 0 && length != NULL && strtoull(length, NULL, 10) > body_bytes_max(r))
         refuse_body(r);
 }
@@ -185,10 +196,8 @@ static void run_handler(struct request *r)
 {
     const char *message;
 
-    if (!seat_enter(r->seat, SEAT_WORKING)) {
-        http_problem(&r->x, 503, RPC_S_SERVER_TOO_BUSY, "too many requests are under way");
+    if (!begin_work(r))
         return;
-    }
     uint32_t code = turn_claim(r->body.len, &message);
     if (code != 0) {
         http_refusal(&r->x, code, message);

@@ -9,14 +9,14 @@
 
 /* The first route that fits counts. */
 static const struct route routes[] = {
-    {"/health", ROLE_NONE, changes_handle_health},
-    {"/metrics", ROLE_NONE, metrics_handle},
-    {"/ready", ROLE_NONE, changes_handle_ready},
-    {"/api/v1/session", ROLE_NONE, login_handle_session},
-    {"/api/v1/changes", ROLE_READ, changes_handle_stream},
-    {REST_PREFIX "/openapi.json", ROLE_NONE, rest_handle_openapi},
-    {REST_PREFIX "/", ROLE_READ, rest_handle},
-    {"/", ROLE_NONE, assets_handle},
+    {"/health", ROLE_NONE, changes_handle_health, true},
+    {"/metrics", ROLE_NONE, metrics_handle, false},
+    {"/ready", ROLE_NONE, changes_handle_ready, true},
+    {"/api/v1/session", ROLE_NONE, login_handle_session, false},
+    {"/api/v1/changes", ROLE_READ, changes_handle_stream, false},
+    {REST_PREFIX "/openapi.json", ROLE_NONE, rest_handle_openapi, true},
+    {REST_PREFIX "/", ROLE_READ, rest_handle, false},
+    {"/", ROLE_NONE, assets_handle, true},
 };
 
 static bool route_fits(const struct route *route, const char *path)
@@ -30,12 +30,13 @@ const struct route *routes_admit(struct exchange *x)
 {
     if (!guard_admit(x))
         return NULL;
-    login_identify(x);
-    if (x->status != 0)
-        return NULL;
-    for (size_t i = 0; i < sizeof routes / sizeof routes[0]; i++)
-        if (route_fits(&routes[i], x->path))
-            return login_require(x, routes[i].needed) ? &routes[i] : NULL;
+    for (size_t i = 0; i < sizeof routes / sizeof routes[0]; i++) {
+        if (!route_fits(&routes[i], x->path))
+            continue;
+        if (!routes[i].is_public)
+            login_identify(x);
+        return login_require(x, routes[i].needed) ? &routes[i] : NULL;
+    }
     http_problem(x, 400, ERROR_INVALID_PARAMETER, "the path must begin with a slash");
     return NULL;
 }

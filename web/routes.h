@@ -8,6 +8,8 @@ struct route {
     const char *path; /* A path that ends with a slash stands for all that begin with it. */
     enum role needed; /* The least role; a handler may ask for more with login_require(). */
     void (*handle)(struct exchange *x);
+    /* The answer is the same for all, and must not wait for the daemon or PAM to tell who asks. */
+    bool is_public;
 };
 
 /* Judge a request whose headers have come, before its body is read. Returns its route, or NULL if

@@ -24,8 +24,8 @@ enum {
 };
 
 enum seat_state {
-    SEAT_READING,   /* Waits for a request, or the rest of one; for READING_MS in all. */
-    SEAT_WORKING,   /* A handler runs. */
+    SEAT_READING,   /* Waits for a request's headers, or for its body; for READING_MS each. */
+    SEAT_WORKING,   /* The visitor is judged, or a handler runs. */
     SEAT_AWAITING,  /* A handler waits for the cluster, for as long as the caller has asked. */
     SEAT_SENDING,   /* Waits for the caller to take an answer; for SENDING_MS in all. */
     SEAT_STREAMING, /* Sends events as they come. */

@@ -60,6 +60,8 @@ def test_wrong_tokens_are_throttled_and_never_anonymous(cluster):
         wrong = ["x", good[:-1], good + "0", good.upper(), "hft_" + "0" * 40, "hft_" + "1" * 40]
         assert [web.get(SESSION, headers=bearer(t)).status for t in wrong] == [401] * 5 + [429]
         assert web.get(SESSION, headers=bearer(good)).json["name"] == "token:good"
+        for path in "/", "/health":  # These never wait for the daemon to judge.
+            assert web.get(path, headers=bearer(wrong[-1]), source="127.0.0.2").status == 200
         assert web.log.read_text().count("failed: ") == 5
 
 
@@ -93,6 +95,8 @@ def test_the_key_of_a_login_is_its_user(cluster, tmp_path):
         change(cluster, "access", "remove", "robot")
         answer = web.get(SESSION)
         assert answer.status == 401 and "does not list the key" in answer.json["detail"]
+        # An address has the daemon look into five refusals a minute.
+        wait_for(lambda: "does not list the key" not in web.get(SESSION).json["detail"])
 
 
 class WebWithAuthority(Web):

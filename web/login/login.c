@@ -68,6 +68,7 @@ struct web_login *web_login_new(const struct web_config *config)
     l->verdicts = verdicts_new(config->data);
     l->passwords = throttle_new();
     l->tokens = throttle_new();
+    l->certificates = throttle_new();
     l->refusals = throttle_new();
     return l;
 }
@@ -75,6 +76,7 @@ struct web_login *web_login_new(const struct web_config *config)
 void web_login_free(struct web_login *l)
 {
     throttle_free(l->refusals);
+    throttle_free(l->certificates);
     throttle_free(l->tokens);
     throttle_free(l->passwords);
     verdicts_free(l->verdicts);
@@ -159,6 +161,15 @@ void visitor_throttle(struct exchange *x, unsigned wait_s)
                                 wait_s));
 }
 
+/* Anybody can make a certificate, and a patient refusal takes seconds without a majority. */
+static void judge_certificate(struct exchange *x)
+{
+    visitor_judge(x, false);
+    if (x->visitor.role == ROLE_NONE &&
+        throttle_take(x->web->login->certificates, x->peer, clock_boot_ms()) == 0)
+        visitor_judge(x, true);
+}
+
 static void identify_by_certificate(struct exchange *x)
 {
     struct visitor *v = visitor_begin(x, VISITOR_CERTIFICATE);
@@ -171,7 +182,7 @@ static void identify_by_certificate(struct exchange *x)
         v->subject = arena_printf(x->arena, "%s", subject);
     free(subject);
     if (wrong == NULL)
-        visitor_judge(x, true);
+        judge_certificate(x);
     else
         visitor_refuse(v, 401, ERROR_ACCESS_DENIED, wrong);
     /* A browser may show a certificate that is meant for others. Its user can still log in. */

@@ -14,8 +14,9 @@ struct web_login {
     struct sessions *sessions;
     struct verdicts *verdicts;
     /* Wrong tokens are counted apart: a program with an old one must not lock out the people on its
-     * machine. `refusals` limits only the lines of the log. */
-    struct throttle *passwords, *tokens, *refusals;
+     * machine. `certificates` limits only the daemon's work, and `refusals` the lines of the log.
+     */
+    struct throttle *passwords, *tokens, *certificates, *refusals;
     _Atomic uint64_t counts[LOGIN_RESULT_COUNT];
 };
 
