@@ -79,7 +79,7 @@ static const char *advice_of(unsigned status, uint32_t code)
     if (status == 405 || status == 413 || status == 415 || status == 421)
         return "";
     for (size_t i = 0; i < sizeof advices / sizeof advices[0]; i++)
-        if (advices[i].code == code)
+        if (advices[i].code == (status == 504 ? ERROR_TIMEOUT : code))
             return advices[i].text;
     const char *advice = error_advice(code);
     return strstr(advice, "`holdfast ") == NULL && strstr(advice, "--") == NULL ? advice : "";

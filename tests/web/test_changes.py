@@ -1,10 +1,16 @@
 """What holdfast-web says while the cluster changes, and while its daemon or the majority fails."""
 
+import concurrent.futures
+import contextlib
 import os
 import signal
+import socket
 import time
 
-from console import Web
+import msgpack
+import pytest
+
+from console import Answer, Web
 from harness import wait_for
 
 STATUS = "/api/v1/status"
@@ -50,6 +56,31 @@ def test_a_daemon_that_is_gone_is_told_and_found_again(cluster, web):
     wait_for(lambda: web.get(STATUS).status == 200)
 
 
+def test_a_change_whose_daemon_dies_is_not_said_to_be_worth_another_try():
+    def serve(connection):
+        calls = msgpack.Unpacker()
+        with connection, contextlib.suppress(OSError):
+            while data := connection.recv(4096):
+                calls.feed(data)
+                for _, number, method, _ in calls:
+                    if method == "group.move":
+                        return
+                    connection.sendall(msgpack.packb([1, number, None, {}]))
+
+    def accept():
+        with contextlib.suppress(OSError):
+            while True:
+                pool.submit(serve, daemon.accept()[0])
+
+    with concurrent.futures.ThreadPoolExecutor(8) as pool, Web(None, "n1") as web:
+        with socket.create_server(str(web.socket), family=socket.AF_UNIX) as daemon:
+            pool.submit(accept)
+            try:
+                assert refusal(web.post("/api/v1/groups/db/move")) == (504, 1726)
+            finally:
+                daemon.shutdown(socket.SHUT_RDWR)
+
+
 def test_a_daemon_that_hangs_is_told_and_found_again(cluster, web):
     with web.stream() as stream:
         stream.until(daemon=True)
@@ -62,6 +93,23 @@ def test_a_daemon_that_hangs_is_told_and_found_again(cluster, web):
             os.kill(pid, signal.SIGCONT)
         assert refusal(said) == (503, 1722)
         stream.until(daemon=True, quorum=True)
+    wait_for(lambda: web.get(STATUS).status == 200)
+
+
+@pytest.mark.skipif(not os.environ.get("HOLDFAST_TEST_LONG"), reason="long: make test-web")
+def test_a_caller_is_not_cut_off_while_a_hanging_daemon_is_asked_who_it_is(cluster, web):
+    token = {"Authorization": "Bearer " + cluster.cli("n1", "token", "create", "t").stdout.strip()}
+    with contextlib.closing(web.connect()) as connection:
+        connection.request("GET", STATUS, headers=token)
+        assert Answer(connection.getresponse()).status == 200
+        time.sleep(2)  # Of the ten seconds in which the next request must come.
+        pid = cluster.pid("n1")
+        os.kill(pid, signal.SIGSTOP)
+        try:
+            connection.request("GET", STATUS, headers=token)
+            assert refusal(Answer(connection.getresponse())) == (503, 1722)
+        finally:
+            os.kill(pid, signal.SIGCONT)
     wait_for(lambda: web.get(STATUS).status == 200)
 
 

@@ -4,6 +4,7 @@
 #include "base/clock.h"
 #include "base/error.h"
 #include "net/msgpack.h"
+#include "net/once.h"
 #include "web/link.h"
 #include "web/rest/request.h"
 #include "web/turns.h"
@@ -70,6 +71,17 @@ static const char *detail_of(struct arena *a, uint32_t code, const char *message
     return arena_printf(a, "%s", message);
 }
 
+/* 503 would tell the caller to send again what may have been made. */
+static void note_failed_change(struct rest *r, uint32_t code)
+{
+    struct once once = {0};
+
+    once_note(&once, code);
+    r->is_uncertain = once.uncertain;
+    if (r->is_uncertain)
+        r->message = arena_printf(r->arena, "%s; the change may have been made", r->message);
+}
+
 uint32_t rest_try(struct rest *r, const char *method, const struct value *params, struct arena *a,
                   const struct value **ret)
 {
@@ -97,11 +109,15 @@ uint32_t rest_try(struct rest *r, const char *method, const struct value *params
     bytes_release(&encoded);
     if (code != 0)
         r->message = detail_of(r->arena, code, message, params);
+    if (m->does == CHANGES && r->client != NULL)
+        note_failed_change(r, code);
     return code;
 }
 
 static unsigned status_of(const struct rest *r, uint32_t code)
 {
+    if (r->is_uncertain)
+        return 504;
     switch (code) {
     case ERROR_FILE_NOT_FOUND: /* A key of the registry; in a change also a property. */
     case ERROR_CLUSTER_RESOURCE_TYPE_NOT_FOUND:

@@ -23,6 +23,7 @@ struct rest {
     struct client *client;    /* To the daemon; NULL until the first call. */
     const char *message;      /* Of the last refusal. */
     bool has_ordered;         /* A changing call was sent. */
+    bool is_uncertain;        /* One has failed, and may yet have been made. */
     /* Kept by rest_remote(): */
     const struct value *begun; /* The last answer that began an operation; NULL: none did. */
     struct value warnings;     /* Those of the steps: an array of texts. */
