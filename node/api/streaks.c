@@ -52,12 +52,17 @@ struct streaks streaks_find(const struct cluster *c, struct arena *a)
 }
 
 /* In a busy cluster the events may not reach far back. The state's own count of restarts then
- * stands in for them. */
+ * stands in for them, unless those restarts were so rare that a quiet time lay between two. */
 static struct streak streak_of_resource(const struct streaks *all, const struct resource *r)
 {
     const struct streak *kept = streak_of(all, r->id);
+    bool are_rare = r->verdict.stamp_ms + STREAK_QUIET_MS >=
+                    r->restarts_since_ms + (uint64_t)r->restarts * STREAK_QUIET_MS;
 
-    if (kept != NULL && (kept->count >= r->restarts || kept->first_ms <= r->restarts_since_ms))
+    if (are_rare && kept == NULL)
+        return (struct streak){0};
+    if (kept != NULL &&
+        (are_rare || kept->count >= r->restarts || kept->first_ms <= r->restarts_since_ms))
         return *kept;
     return (struct streak){.resource = r->id,
                            .count = r->restarts,

@@ -191,6 +191,22 @@ Test(attention_group, a_crash_loop_outlasts_its_events_and_each_failure)
     care_expect(&t, key_of("group-failing", "job"), "5 failures");
 }
 
+Test(attention_group, rare_failures_within_one_restart_period_are_no_crash_loop)
+{
+    const struct property day = {
+        .name = (char *)"RestartPeriod", .type = PROPERTY_DWORD, .dword = 86400000};
+
+    care_group(&t, "job", "RestartThreshold", 100);
+    care_apply(&t, &(struct command){.kind = COMMAND_RESOURCE_SET,
+                                     .name = "job",
+                                     .settings.properties = {&day, 1}});
+    for (unsigned i = 0; i < 4; i++) {
+        t.facts.now_ms += STREAK_QUIET_MS;
+        crash("job");
+    }
+    care_expect_keys(&t, "");
+}
+
 Test(attention_group, a_group_that_was_given_up_and_started_anew_has_a_clean_record)
 {
     care_group(&t, "job", "RestartThreshold", 0);
