@@ -145,6 +145,8 @@ static void tell_node_status(const struct story *s, const struct value *node)
     if (value_is_true(node, "leader"))
         fputs("It leads the cluster.\n", s->out);
     why_tell_exposed(s, node);
+    if (value_is_true(node, "paused") && value_is_str(value_get(node, "cause"), "node-stopped"))
+        fputs("It is off for maintenance.\n", s->out);
     if (value_is_true(node, "paused"))
         fputs("It receives no groups until it is resumed.\n", s->out);
     if (text_is_known(drain) && strcmp(drain, "not-initiated") != 0)

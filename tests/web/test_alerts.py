@@ -183,26 +183,30 @@ def test_what_is_over_within_the_delay_or_only_a_notice_is_not_told(cluster, box
         box.wait(kind="node-paused", state="ends")
 
 
-def check_planned_maintenance(box, cluster, webs):
-    cluster.cli("n1", "node", "pause", "n2", "--drain", "--wait")
-    wait_for((webs["n2"].dir / "drained").exists)
-    cluster.script("stop", "n2")
-    webs["n2"].stop()
-    webs["n2"].start()
-    off = box.wait(kind="node-off", severity="warning")
-    assert off["text"].startswith("node n2 is off for maintenance (drained by ")
-    wait_for(lambda: 'off_for_maintenance{node="n2"} 1' in webs["n1"].get("/metrics").text)
-    cluster.script("start", "n2")
-    box.wait(kind="node-off", state="ends")
-    assert not box.told(kind="daemon-gone", node="n2")
-    wait_for(lambda: cluster.cli("n1", "node", "resume", "n2", check=False).returncode == 0)
-    wait_for(lambda: not (webs["n2"].dir / "drained").exists())
+def test_planned_maintenance_is_one_warning_and_no_lost_daemon(cluster, box):
+    box.program("note", box.note)
+    with tellers(box, cluster, ("n1", "n2")) as webs:
+        cluster.cli("n1", "node", "pause", "n2", "--drain", "--wait")
+        wait_for((webs["n2"].dir / "drained").exists)
+        cluster.script("stop", "n2")
+        try:
+            webs["n2"].stop()  # As in an upgrade of the package.
+            webs["n2"].start()
+            off = box.wait(kind="node-off", severity="warning")
+            assert off["text"].startswith("node n2 is off for maintenance (drained by ")
+            wait_for(lambda: 'off_for_maintenance{node="n2"} 1' in webs["n1"].get("/metrics").text)
+            assert "It is off for maintenance" in cluster.cli("n1", "why", "n2").stdout
+        finally:
+            cluster.script("start", "n2")
+            wait_for(lambda: cluster.cli("n1", "node", "resume", "n2", check=False).returncode == 0)
+        box.wait(kind="node-off", state="ends")
+        wait_for(lambda: not (webs["n2"].dir / "drained").exists())
+    assert not box.told(kind="daemon-gone", node="n2") and not box.told(kind="node-down")
 
 
 def test_without_a_majority_each_node_tells_for_itself_and_nothing_seems_over(box):
     box.program("note", box.note)
     with WebCluster(lease_ms=None) as cluster, tellers(box, cluster, ("n1", "n2")) as webs:
-        check_planned_maintenance(box, cluster, webs)
         with failed(cluster, "db"):
             box.wait(names=["db"])
             cluster.script("kill", "n3")
