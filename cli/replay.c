@@ -27,7 +27,7 @@ static void show_resources(const struct cli *cli, struct arena *a, const struct 
         return;
     rest = not_online(a, resources);
     if (rest.len == 0) {
-        fputs("\nall resources Online\n", cli->io->out);
+        fprintf(cli->io->out, "\nall resources %sOnline\n", cli->outdated ? "had been " : "");
         return;
     }
     fputs("\nnot Online\n", cli->io->out);
@@ -90,8 +90,14 @@ int run_replay(struct cli *cli)
     if (cli_has(cli, OPTION_JSON))
         return json_print_value(cli, past);
     value_get_uint(past, "time_ms", &cli->then_ms);
-    fprintf(out, "as it was at index %s, %s (%s)\n\n", text_field(a, past, "index"),
+    fprintf(out, "as it was at index %s, %s (%s)\n", text_field(a, past, "index"),
             text_time(a, cli->then_ms), text_ago(a, clock_wall_ms(), cli->then_ms));
+    /* Older nodes do not tell `quorum`. */
+    cli->outdated = value_get(past, "quorum") != NULL && !value_is_true(past, "quorum");
+    if (cli->outdated)
+        fputs("NO MAJORITY at the time asked for, so nothing ran: this is the last state before\n",
+              out);
+    fputc('\n', out);
     show_node_table(cli, a, value_get_array(past, "nodes"));
     fputc('\n', out);
     show_group_table(cli, a, value_get_array(past, "groups"));

@@ -16,7 +16,7 @@ static void show_story(const struct cli *cli, struct arena *a, const struct valu
     uint64_t id = value_number(story, "id"), count = value_number(story, "count");
     FILE *out = cli->io->out;
 
-    fprintf(out, "%s  %s %s  (story %" PRIu64 ")\n", text_time(a, value_number(story, "stamp_ms")),
+    fprintf(out, "%s  %s %s  (story %" PRIu64 ")\n", text_time(a, value_number(story, "latest_ms")),
             mark_sign(field_mark(story)), text_field(a, story, "title"), id);
     if (field_text(story, "text")[0] != '\0')
         fprintf(out, "    %s\n", text_field(a, story, "text"));

@@ -92,8 +92,11 @@ void page_head(const struct page *p, struct sheet *s)
         return;
     }
     put_verdict(p, field_mark(verdict), field_text(verdict, "text"), s);
-    if (value_is_true(o, "quorum") || value_is_true(o, "past"))
+    if (value_is_true(o, "quorum"))
         put_facts(p, s);
+    else if (value_is_true(o, "past"))
+        sheet_wrap(s, 2, INK_PLAIN,
+                   "The log does not tell which nodes ran then. Below is the last state before.");
     else
         put_last_known(p, s);
 }

@@ -27,7 +27,7 @@ static void put_story(const struct page *p, const struct value *story, struct sh
     const struct value *effects = field_list(story, "effects");
     const char *place = arena_printf(s->arena, "story %" PRIu64, value_number(story, "id"));
     const char *title = field_text(story, "title"), *text = field_text(story, "text");
-    const char *age = arena_printf(s->arena, "  %s ago", page_age(p, s->arena, story, "stamp_ms"));
+    const char *age = arena_printf(s->arena, "  %s ago", page_age(p, s->arena, story, "latest_ms"));
     struct target target = {.id = place, .name = field_text(story, "name"), .hint = title};
     uint64_t count = value_number(story, "count");
 

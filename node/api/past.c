@@ -16,8 +16,11 @@
 #include "node/past.h"
 #include "node/replica.h"
 #include "node/stories/chronicle.h"
+#include "node/stories/silences.h"
 
 enum { PAST_EVENTS = 20 };
+/* A caller's clock may be ahead of this node's by so much. */
+enum { AHEAD_MS_MAX = 60000 };
 
 struct past_query {
     uv_work_t work; /* Must be first: its pointer is cast to the query. */
@@ -54,9 +57,11 @@ static void write_past(const struct past_query *q, struct cluster *past,
         view_overview(&v, moment_ms(q, past), s);
         return;
     }
-    sink_map(s, 6);
+    sink_map(s, 7);
     sink_kv_uint(s, "index", cluster_index(past));
     sink_kv_uint(s, "time_ms", cluster_now_ms(past));
+    sink_kv_bool(s, "quorum",
+                 !silence_outlasts_leases(past, cluster_now_ms(past), moment_ms(q, past)));
     sink_str(s, "nodes");
     view_nodes(&v, s);
     sink_str(s, "groups");
@@ -98,6 +103,12 @@ static void on_work_done(uv_work_t *work, int status)
     free(q);
 }
 
+static bool is_future(const struct request *r, uint64_t stamp_ms)
+{
+    return stamp_ms > clock_wall_ms() + AHEAD_MS_MAX &&
+           stamp_ms > cluster_now_ms(replica_cluster(r->api->config.replica));
+}
+
 void serve_past(const struct request *r)
 {
     struct past_moment at = {UINT64_MAX, UINT64_MAX};
@@ -116,6 +127,10 @@ void serve_past(const struct request *r)
     }
     if (!has_index && !has_time) {
         rpc_reply_error(r->rpc, ERROR_INVALID_PARAMETER, "`index` or `time_ms` is missing");
+        return;
+    }
+    if (overview && !has_index && is_future(r, at.stamp_ms)) {
+        rpc_reply_error(r->rpc, ERROR_NOT_FOUND, "that time has not come yet");
         return;
     }
     q = xcalloc(1, sizeof *q);

@@ -9,6 +9,7 @@
 #include "node/peers.h"
 #include "node/replica.h"
 #include "node/space.h"
+#include "node/stories/silences.h"
 
 /* ------------------------------------------------------------------ facts */
 
@@ -57,29 +58,17 @@ static void gather_members(const struct view *v, struct attention_facts *facts, 
     facts->member_count = count;
 }
 
-/* Return whether a majority was there at `now_ms`, which is after the last command of `c`. While
- * there is one, the renewals of leases keep the log going. */
-static bool had_quorum(const struct cluster *c, uint64_t now_ms)
-{
-    const struct node *n = NULL;
-    uint32_t lease_ms = 0;
-
-    while ((n = cluster_next_node(c, n)) != NULL)
-        if (n->life.lease_ms > lease_ms)
-            lease_ms = n->life.lease_ms;
-    return lease_ms == 0 || now_ms <= cluster_now_ms(c) + lease_ms;
-}
-
 /* Of the past only the state is known: not who voted, nor what the nodes said of themselves. */
 static struct attention_facts gather_past(const struct view *v, uint64_t now_ms, struct arena *a)
 {
     struct member_facts *members = arena_alloc(a, NODES_MAX * sizeof *members);
-    struct attention_facts facts = {.cluster = v->cluster,
-                                    .now_ms = now_ms,
-                                    .quorum = had_quorum(v->cluster, now_ms),
-                                    .as_of_ms = cluster_now_ms(v->cluster),
-                                    .has_data = true,
-                                    .members = members};
+    struct attention_facts facts = {
+        .cluster = v->cluster,
+        .now_ms = now_ms,
+        .quorum = !silence_outlasts_leases(v->cluster, cluster_now_ms(v->cluster), now_ms),
+        .as_of_ms = cluster_now_ms(v->cluster),
+        .has_data = true,
+        .members = members};
     const struct node *n = NULL;
 
     while ((n = cluster_next_node(v->cluster, n)) != NULL)

@@ -88,10 +88,12 @@ static void write_story(const struct view *v, const struct story *story, bool qu
     rank(v, story, quorum, lines, shown, &a);
     if (shown > 0 && lines[0].standing.sign < t.sign && !sign_is_as_wanted(lines[0].standing.sign))
         t.sign = lines[0].standing.sign;
-    sink_map(s, whole ? 15 : 13);
+    sink_map(s, whole ? 17 : 15);
     sink_kv_uint(s, "id", story->id);
     sink_kv_uint(s, "index", story->index);
     sink_kv_uint(s, "stamp_ms", story->stamp_ms);
+    sink_kv_uint(s, "position", story->position);
+    sink_kv_uint(s, "latest_ms", story->position_ms);
     sink_kv_str(s, "kind", t.kind);
     sink_kv_str(s, "mark", sign_name(t.sign));
     sink_kv_str(s, "title", t.title);
@@ -114,34 +116,26 @@ static void write_story(const struct view *v, const struct story *story, bool qu
     free(lines);
 }
 
-/* Get the newest story whose id is below `before`, or NULL. */
-static const struct story *story_before(const struct view *v, uint64_t before)
-{
-    const struct story *story = v->chronicle != NULL ? chronicle_newest(v->chronicle) : NULL;
-
-    while (story != NULL && story->id >= before)
-        story = story->older;
-    return story;
-}
-
 void view_stories(const struct view *v, bool quorum, uint64_t before, uint32_t limit,
                   struct sink *s)
 {
-    const struct story *first = story_before(v, before);
-    uint32_t count = 0;
+    const struct story *stories[STORIES_MAX];
+    uint32_t count = v->chronicle != NULL ? chronicle_list(v->chronicle, before, stories) : 0;
 
-    for (const struct story *story = first; story != NULL && count < limit; story = story->older)
-        count++;
+    if (count > limit)
+        count = limit;
     sink_array(s, count);
-    for (const struct story *story = first; count-- > 0; story = story->older)
-        write_story(v, story, quorum, false, s);
+    for (uint32_t i = 0; i < count; i++)
+        write_story(v, stories[i], quorum, false, s);
 }
 
 bool view_story(const struct view *v, bool quorum, uint64_t id, struct sink *s)
 {
-    const struct story *story = story_before(v, id + 1);
+    const struct story *story = v->chronicle != NULL ? chronicle_newest(v->chronicle) : NULL;
 
-    if (story == NULL || story->id != id)
+    while (story != NULL && story->id != id)
+        story = story->older;
+    if (story == NULL)
         return false;
     write_story(v, story, quorum, true, s);
     return true;

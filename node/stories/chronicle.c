@@ -12,10 +12,10 @@ static struct story *story_add(struct chronicle *ch, enum story_kind kind, uint6
 {
     struct story *s = xcalloc(1, sizeof *s);
 
-    s->id = id;
+    s->id = s->position = id;
     s->kind = kind;
     s->index = first->index;
-    s->stamp_ms = s->last_ms = first->stamp_ms;
+    s->stamp_ms = s->last_ms = s->position_ms = first->stamp_ms;
     s->older = ch->newest;
     *(ch->newest != NULL ? &ch->newest->newer : &ch->oldest) = s;
     ch->newest = s;
@@ -28,12 +28,16 @@ static void drop_oldest(struct chronicle *ch)
     struct story *s = ch->oldest;
 
     effects_forget(ch, s);
+    if (ch->standstill.story == s)
+        ch->standstill = (struct standstill){0};
     ch->oldest = s->newer;
     *(s->newer != NULL ? &s->newer->older : &ch->newest) = NULL;
     ch->count--;
     ch->bytes -= s->counted_bytes;
     free(s->effects);
     free(s->nodes);
+    free(s->last_failure.resource);
+    free(s->last_failure.text);
     arena_release(&s->arena);
     free(s);
 }
@@ -69,15 +73,21 @@ void story_take(const struct folding *f, struct story *s)
     s->counted_bytes = bytes;
 }
 
-void story_add_name(struct story *s, const char *name)
+void story_raise(const struct folding *f, struct story *s)
 {
-    for (unsigned i = 0; name != NULL && i < s->name_count; i++)
-        if (strcmp(s->names[i], name) == 0)
+    s->position = f->number;
+    s->position_ms = f->event->stamp_ms;
+}
+
+void story_add_name(struct story *s, struct story_names *list, const char *name)
+{
+    for (unsigned i = 0; name != NULL && i < list->count; i++)
+        if (strcmp(list->items[i], name) == 0)
             return;
-    if (name != NULL && s->name_count < STORY_NAMES_MAX)
-        s->names[s->name_count++] = text_keep(&s->arena, name);
+    if (name != NULL && list->count < STORY_NAMES_MAX)
+        list->items[list->count++] = text_keep(&s->arena, name);
     else
-        s->has_more_names = true;
+        list->has_more = true;
 }
 
 const char *story_node_name(const struct folding *f, struct story *s, uint32_t node)
@@ -100,7 +110,7 @@ static bool is_same_author(const struct authorship *a, const struct authorship *
 /* A script that builds a cluster creates and starts by turns: neither ends the other's story. */
 static bool is_routine(const struct story *s)
 {
-    return s->kind == STORY_SETTINGS || s->kind == STORY_START;
+    return s->kind == STORY_SETTINGS || s->kind == STORY_ACCESS || s->kind == STORY_START;
 }
 
 struct story *story_to_continue(const struct folding *f, enum story_kind kind, uint64_t within_ms)
@@ -142,7 +152,7 @@ void chronicle_free(struct chronicle *ch)
 static void fold(struct chronicle *ch, const struct cluster *c, const struct event *e)
 {
     const struct folding f = {.chronicle = ch, .cluster = c, .event = e, .number = ++ch->seen};
-    bool told = fold_settings(&f) || fold_node(&f) || fold_resource(&f);
+    bool told = fold_settings(&f) || fold_access(&f) || fold_node(&f) || fold_resource(&f);
 
     if (e->object == OBJECT_GROUP)
         fold_group(&f);
@@ -161,6 +171,7 @@ void chronicle_on_command(struct chronicle *ch, const struct cluster *c, const s
     unsigned count = cluster_change_count(c);
 
     ch->seen = cluster_event_total(c) - count;
+    outage_begin_command(ch, c);
     silences_begin_command(&ch->silences, c);
     for (unsigned i = 0; i < count; i++) {
         const struct event *e = cluster_change(c, i);
@@ -186,7 +197,7 @@ static void note_gap(struct chronicle *ch, const struct event *next, uint64_t nu
     struct story *gap = story_add(ch, STORY_GAP, number - 1, next);
     gap->object = OBJECT_CLUSTER;
     gap->incomplete = true;
-    gap->changed = number - 1 - ch->seen;
+    gap->count = number - 1 - ch->seen;
     ch->seen = number - 1;
 }
 
@@ -197,7 +208,8 @@ void chronicle_on_snapshot(struct chronicle *ch, const struct cluster *c)
 
     if (total < ch->seen) /* The snapshot is of another history. */
         forget_all(ch);
-    ch->silences = (struct silences){0};
+    ch->silences = (struct silences){.command_ms = cluster_now_ms(c)};
+    ch->standstill = (struct standstill){0};
     bool has_gap = count > 0 && first > ch->seen + 1;
     if (has_gap)
         note_gap(ch, cluster_event(c, 0), first);
@@ -216,6 +228,25 @@ void chronicle_on_snapshot(struct chronicle *ch, const struct cluster *c)
 const struct story *chronicle_newest(const struct chronicle *ch)
 {
     return ch->newest;
+}
+
+static int compare_positions(const void *first, const void *second)
+{
+    const struct story *const *a = first, *const *b = second;
+
+    return (*a)->position > (*b)->position ? -1 : (*a)->position < (*b)->position;
+}
+
+unsigned chronicle_list(const struct chronicle *ch, uint64_t before,
+                        const struct story *ret[STORIES_MAX])
+{
+    unsigned count = 0;
+
+    for (const struct story *s = ch->newest; s != NULL; s = s->older)
+        if (s->position < before)
+            ret[count++] = s;
+    qsort(ret, count, sizeof *ret, compare_positions);
+    return count;
 }
 
 const struct archive *chronicle_archive(const struct chronicle *ch)

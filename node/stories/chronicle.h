@@ -35,6 +35,9 @@ void chronicle_on_snapshot(struct chronicle *ch, const struct cluster *c);
 /* Get the newest story, or NULL; `older` leads to the others, by falling id. Stories are valid
  * until the chronicle is fed again. */
 const struct story *chronicle_newest(const struct chronicle *ch);
+/* Get the stories whose position is below `before`, by falling position. Returns their number. */
+unsigned chronicle_list(const struct chronicle *ch, uint64_t before,
+                        const struct story *ret[STORIES_MAX]);
 const struct archive *chronicle_archive(const struct chronicle *ch);
 /* Get the memory that the stories take. */
 size_t chronicle_bytes(const struct chronicle *ch);

@@ -43,13 +43,29 @@ void tracks_release(struct chronicle *ch)
     }
 }
 
-static void story_add_effect(struct story *s, struct effect *effect)
+struct effect *open_effect(const struct track *t)
 {
+    return t->last != NULL && t->last->open ? t->last : NULL;
+}
+
+/* Add an effect to `s` that is not open. */
+static struct effect *effect_add(const struct folding *f, struct story *s, uint64_t group,
+                                 const char *name, uint32_t owner)
+{
+    struct effect *effect = arena_alloc(&s->arena, sizeof *effect);
     unsigned count = s->effect_count++;
 
+    *effect = (struct effect){.story = s,
+                              .group = group,
+                              .name = text_keep(&s->arena, name),
+                              .from = story_node_name(f, s, owner),
+                              .index = f->event->index,
+                              .state = GROUP_PENDING};
+    effect->to = effect->from;
     if ((count & (count - 1)) == 0) /* The array doubles. */
         s->effects = xrealloc(s->effects, (count == 0 ? 1 : 2 * count) * sizeof *s->effects);
     s->effects[count] = effect;
+    return effect;
 }
 
 struct effect *effect_begin(const struct folding *f, struct story *s, struct track *t,
@@ -57,26 +73,54 @@ struct effect *effect_begin(const struct folding *f, struct story *s, struct tra
 {
     struct effect *before = t->last;
 
-    if (before != NULL && before->story == s) {
-        before->open = true;
-        return before;
+    if (before == NULL || before->story != s) {
+        t->last = effect_add(f, s, t->group, name, owner);
+        if (before != NULL && before->open) {
+            before->taken_over = true;
+            t->last->earlier = before;
+        }
     }
-    struct effect *effect = arena_alloc(&s->arena, sizeof *effect);
-    *effect = (struct effect){.story = s,
-                              .group = t->group,
-                              .name = text_keep(&s->arena, name),
-                              .from = story_node_name(f, s, owner),
-                              .index = f->event->index,
-                              .open = true,
-                              .state = GROUP_PENDING};
-    effect->to = effect->from;
-    if (before != NULL && before->open) {
-        before->taken_over = true;
-        effect->earlier = before;
+    t->last->open = true;
+    return t->last;
+}
+
+void effect_go_to(struct effect *effect, const char *node)
+{
+    struct hops *hops = effect->hops;
+    const char *former = effect->to;
+
+    effect->to = node;
+    if (node == former || (hops == NULL && former == effect->from))
+        return;
+    if (hops == NULL) {
+        hops = effect->hops = arena_alloc(&effect->story->arena, sizeof *hops);
+        *hops = (struct hops){0};
     }
-    story_add_effect(s, effect);
-    t->last = effect;
-    return effect;
+    if (hops->count == HOPS_MAX) {
+        memmove(hops->nodes, hops->nodes + 1, --hops->count * sizeof *hops->nodes);
+        hops->has_earlier = true;
+    }
+    hops->nodes[hops->count++] = former;
+}
+
+/* A drain that fails first notes for each group of its node why the group stays. */
+void effects_leave_behind(const struct folding *f, struct story *s)
+{
+    const struct event *e = f->event;
+
+    for (const struct track *t = f->chronicle->tracks; t != NULL; t = t->hh.next) {
+        const struct group *g = cluster_group(f->cluster, t->group);
+
+        if (g == NULL || t->owner != e->node || t->noted_index != e->index)
+            continue;
+        story_add_name(s, &s->names, g->name);
+        /* The groups of a node that stops get their effects when it is down. */
+        if (s->kind != STORY_PAUSE || (t->last != NULL && t->last->story == s))
+            continue;
+        struct effect *effect = effect_add(f, s, g->id, g->name, e->node);
+        effect->left_behind = true;
+        effect->setback = t->noted;
+    }
 }
 
 /* Close the newest of the open effects that begin with `effect`, and get the next. */
@@ -110,6 +154,7 @@ void effects_tell_return(const struct chronicle *ch, const struct track *t, uint
 
 void effects_settle(struct track *t, uint64_t now_ms)
 {
+    t->settled_ms = now_ms;
     for (struct effect *effect = t->last; effect != NULL; effect = effect_close(effect))
         if (effect->left_ms != 0 && now_ms > effect->left_ms)
             effect->away_ms += now_ms - effect->left_ms;

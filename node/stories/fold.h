@@ -1,5 +1,5 @@
 /* Shared by the files that fold events into stories: chronicle.c keeps the stories, effects.c their
- * effects; fold_node.c, fold_group.c and fold_settings.c decide where an event belongs. */
+ * effects; the files fold_*.c decide where an event belongs. */
 #ifndef HOLDFAST_NODE_STORIES_FOLD_H
 #define HOLDFAST_NODE_STORIES_FOLD_H
 
@@ -8,13 +8,27 @@
 #include "node/stories/chronicle.h"
 #include "node/stories/silences.h"
 
+/* Like changes of several groups within this time share a story. */
+enum { GROUPS_TOGETHER_MS = 5000 };
+
 /* The memory of a group from one event to the next. */
 struct track {
     uint64_t group;
     uint32_t owner;       /* 0: not known. */
     uint64_t moved_index; /* The command that last gave it another owner. */
+    uint64_t settled_ms;  /* When its last effect ended. */
+    uint64_t noted_index; /* The command of its last event that changed no state, */
+    enum cause noted;     /* and the cause of that event. */
     struct effect *last;  /* The newest effect; NULL: none is kept. */
     UT_hash_handle hh;
+};
+
+/* The last time in which the log has no command for longer than a lease. */
+struct standstill {
+    uint64_t from_ms, to_ms; /* `to_ms` 0: there was none. */
+    uint64_t index;          /* Of the first command after it. */
+    struct story *story;     /* NULL: no event has shown yet that it was an outage. */
+    uint64_t node_index;     /* The last command in which `story` took an event of a node. */
 };
 
 struct chronicle {
@@ -24,6 +38,7 @@ struct chronicle {
     struct track *tracks; /* A table by group; owned. */
     uint64_t seen;        /* Number of the last event that was taken. */
     struct silences silences;
+    struct standstill standstill;
     struct archive archive;
     chronicle_return told; /* May be NULL. */
     void *told_data;
@@ -44,7 +59,10 @@ struct folding {
 struct story *story_begin(const struct folding *f, enum story_kind kind);
 /* Note that the event belongs to `s`. Call this last, once for each event. */
 void story_take(const struct folding *f, struct story *s);
-void story_add_name(struct story *s, const char *name);
+/* List `s` as if it had begun with the event. One event raises or begins one story at most. */
+void story_raise(const struct folding *f, struct story *s);
+/* Add a copy of `name` to `list`, which belongs to `s`. */
+void story_add_name(struct story *s, struct story_names *list, const char *name);
 /* Get the name of a node as a text of `s`; NULL: not known. */
 const char *story_node_name(const struct folding *f, struct story *s, uint32_t node);
 /* Get the story of `kind` that the event continues: it has the same author, its last event is at
@@ -56,9 +74,14 @@ struct story *story_to_continue(const struct folding *f, enum story_kind kind, u
 struct track *track_of(struct chronicle *ch, uint64_t group); /* Makes it if there is none. */
 void track_delete(struct chronicle *ch, struct track *t);
 void tracks_release(struct chronicle *ch);
+struct effect *open_effect(const struct track *t); /* NULL: the group has none. */
 /* Make `s` the story of the group, with a new effect, or with the one that it has had last. */
 struct effect *effect_begin(const struct folding *f, struct story *s, struct track *t,
                             const char *name, uint32_t owner);
+/* Note that `node`, a name of the effect's story, owns the group now. */
+void effect_go_to(struct effect *effect, const char *node);
+/* Name the groups in `s` that the drain of the event's node has given up in this command. */
+void effects_leave_behind(const struct folding *f, struct story *s);
 /* Tell the chronicle's watcher that the group runs again, if it was away. Call this before
  * effects_settle(). */
 void effects_tell_return(const struct chronicle *ch, const struct track *t, uint64_t now_ms);
@@ -73,6 +96,7 @@ void effects_forget(struct chronicle *ch, const struct story *s);
 
 /* Each returns whether the event was one of its own. */
 bool fold_settings(const struct folding *f);
+bool fold_access(const struct folding *f);
 bool fold_node(const struct folding *f);
 bool fold_resource(const struct folding *f);
 void fold_group(const struct folding *f);
@@ -84,5 +108,23 @@ struct story *story_of_node(const struct folding *f, uint32_t node, enum cause c
 bool cause_is_of_node(enum cause cause);
 /* Get the story of a node that the event's command has begun; NULL: none. */
 struct story *story_of_command(const struct folding *f);
+
+/* ---------------------------------------------------------- fold_outage.c */
+
+/* Look for a standstill before the command that has just been applied to `c`. Call this before
+ * silences_begin_command(). */
+void outage_begin_command(struct chronicle *ch, const struct cluster *c);
+/* Return whether a standstill has ended a short while before the event. */
+bool outage_is_recent(const struct folding *f);
+/* Each of the next three gets the outage that explains the event, or NULL, and may begin it. */
+/* The lease of the event's node ran out in `silence`. */
+struct story *outage_of_lapse(const struct folding *f, struct silence silence);
+/* The event's node goes down. `has_story`: a departure of its own goes on, and keeps its groups. */
+struct story *outage_of_departure(const struct folding *f, bool has_story);
+/* The event's node comes back. */
+struct story *outage_of_arrival(const struct folding *f);
+/* Get the outage that tells the last departure of `node`, if the node is still down or has come up
+ * with the event's command; else NULL. */
+struct story *outage_of_node(const struct folding *f, uint32_t node);
 
 #endif

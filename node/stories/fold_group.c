@@ -1,124 +1,10 @@
-/* Folds the events of groups, and the failures of their resources.
+/* Folds the events of groups.
  *
  * An effect begins with an event whose cause is a reason of its own: a request, a node's loss, a
  * failure. All later events of the group belong to it, until the group is as it should be or
  * another such reason takes the group over. */
-#include "base/error.h"
 #include "base/scan.h"
 #include "node/stories/fold.h"
-
-enum {
-    TOGETHER_MS = 5000, /* Like changes of several groups within this time share a story. */
-    AGAIN_MS = 60000,   /* A resource that fails again within this time continues its story. */
-    /* Failures of two groups are usually two matters. Only after so many stories of failures in a
-     * row do further ones join the last, or a storm of them would push all else out. */
-    FAILURES_APART = 3,
-};
-
-static struct effect *open_effect(const struct track *t)
-{
-    return t->last != NULL && t->last->open ? t->last : NULL;
-}
-
-/* --------------------------------------------------------------- failures */
-
-static struct story *storm_of_failures(const struct folding *f)
-{
-    const struct story *s = f->chronicle->newest;
-    uint64_t next_ms = f->event->stamp_ms;
-
-    for (unsigned i = 0; i < FAILURES_APART; i++, s = s->older) {
-        if (s == NULL || s->kind != STORY_FAILURE || s->last_ms + TOGETHER_MS < next_ms)
-            return NULL;
-        next_ms = s->stamp_ms;
-    }
-    return f->chronicle->newest;
-}
-
-static struct story *story_of_failure(const struct folding *f, const struct effect *last)
-{
-    const struct event *e = f->event;
-
-    if (last != NULL && last->story->kind == STORY_FAILURE && last->failure->id == e->id &&
-        last->story->last_ms + AGAIN_MS >= e->stamp_ms)
-        return last->story;
-    struct story *storm = storm_of_failures(f);
-    return storm != NULL ? storm : story_begin(f, STORY_FAILURE);
-}
-
-/* The monitor has ended the resource because its lease ran out. */
-static struct effect *begin_lapse(const struct folding *f, struct track *t, const char *name)
-{
-    const struct event *e = f->event;
-    const struct silence silence = silences_recent(&f->chronicle->silences, f->cluster, e->node);
-    struct story *s = story_to_continue(f, STORY_LAPSE, TOGETHER_MS);
-
-    if (s == NULL)
-        s = story_begin(f, STORY_LAPSE);
-    s->object = OBJECT_NODE;
-    s->name = story_node_name(f, s, s->node);
-    story_add_name(s, cluster_node_name(f->cluster, e->node));
-    if (silence.ms > s->silence.ms)
-        s->silence = silence;
-    struct effect *effect = effect_begin(f, s, t, name, e->node);
-    if (effect->left_ms == 0 && effect->away_ms == 0)
-        effect->left_ms = silence.from_ms;
-    return effect;
-}
-
-static void fail(const struct folding *f, const struct group *g)
-{
-    const struct event *e = f->event;
-    struct track *t = track_of(f->chronicle, g->id);
-    struct effect *effect = open_effect(t);
-
-    /* A group that runs while its operation waits in the queue fails for a reason of its own. */
-    if (effect != NULL && (effect->state == GROUP_ONLINE || effect->state == GROUP_PARTIAL_ONLINE))
-        effect = effect->index == e->index ? effect : NULL;
-    if (e->code == ERROR_CLUSTER_NODE_DOWN &&
-        (effect == NULL || effect->story->kind != STORY_LAPSE))
-        effect = begin_lapse(f, t, g->name);
-    else if (effect == NULL)
-        effect = effect_begin(f, story_of_failure(f, t->last), t, g->name, e->node);
-    if (effect->failures++ == 0) {
-        struct event *first = arena_alloc(&effect->story->arena, sizeof *first);
-
-        event_copy(e, &effect->story->arena, first);
-        effect->failure = first;
-    }
-    effect->state = GROUP_FAILED;
-    story_take(f, effect->story);
-}
-
-static bool is_verdict(enum cause cause)
-{
-    return cause == CAUSE_RESTART || cause == CAUSE_FAILOVER || cause == CAUSE_RETURNED ||
-           cause == CAUSE_CANNOT_ONLINE_HERE || cause == CAUSE_CANNOT_ONLINE_ANYWHERE ||
-           cause == CAUSE_WAITS_FOR_CAPACITY ||
-           (cause >= CAUSE_RESTART_ACTION_NONE && cause <= CAUSE_WAS_STOPPING);
-}
-
-bool fold_resource(const struct folding *f)
-{
-    const struct event *e = f->event;
-
-    if (e->object != OBJECT_RESOURCE || e->to != RESOURCE_FAILED ||
-        (e->from == e->to && !is_verdict(e->cause)))
-        return false;
-    const struct resource *r = cluster_resource(f->cluster, e->id);
-    if (r == NULL)
-        return true; /* The event is from a snapshot, and the resource was deleted since. */
-    if (e->from != e->to) {
-        fail(f, r->group);
-        return true;
-    }
-    struct effect *effect = open_effect(track_of(f->chronicle, r->group->id));
-    if (effect != NULL) {
-        effect->verdict = e->cause;
-        story_take(f, effect->story);
-    }
-    return true;
-}
 
 /* ------------------------------------------------------------- beginnings */
 
@@ -173,7 +59,7 @@ static struct story *story_of_kind(const struct folding *f, enum story_kind kind
                                    const struct track *t)
 {
     enum command_kind command = f->event->command;
-    struct story *s = story_to_continue(f, kind, TOGETHER_MS);
+    struct story *s = story_to_continue(f, kind, GROUPS_TOGETHER_MS);
 
     if (is_request(kind) &&
         (command == COMMAND_RESOURCE_ONLINE || command == COMMAND_RESOURCE_OFFLINE ||
@@ -182,6 +68,7 @@ static struct story *story_of_kind(const struct folding *f, enum story_kind kind
     /* The last effect of a group that is in the story is not older than the story. */
     if (s == NULL || s->object != OBJECT_GROUP || (t->last != NULL && t->last->index >= s->index))
         return story_begin(f, kind);
+    story_raise(f, s);
     return s;
 }
 
@@ -246,6 +133,8 @@ static void advance(const struct folding *f, struct effect *effect, bool is_new)
         effect->with_node = true;
         effect->left_ms = s->silence.from_ms != 0 ? s->silence.from_ms : e->stamp_ms;
     }
+    if (is_new && s->kind == STORY_OUTAGE && (ran || e->from == GROUP_PENDING))
+        effect->left_ms = s->outage->from_ms;
     /* Starting the rest of a group that runs in part interrupts nothing either. */
     bool completes = s->kind == STORY_START && e->from == GROUP_PARTIAL_ONLINE;
     if (ran && !state_runs(e->to) && effect->left_ms == 0 && counts_as_away(s) && !completes)
@@ -254,7 +143,7 @@ static void advance(const struct folding *f, struct effect *effect, bool is_new)
         e->cause == CAUSE_STAYED_ONLINE)
         effect->setback = e->cause;
     effect->state = (enum group_state)e->to;
-    effect->to = story_node_name(f, s, e->node);
+    effect_go_to(effect, story_node_name(f, s, e->node));
 }
 
 /* Return whether the event leaves the group as it should be. */
@@ -298,6 +187,10 @@ void fold_group(const struct folding *f)
     if (e->node != former)
         t->moved_index = e->index;
     t->owner = e->node;
+    if (e->from == e->to) {
+        t->noted_index = e->index;
+        t->noted = e->cause;
+    }
     if (s != NULL) {
         bool is_new = t->last == NULL || t->last->story != s;
         struct effect *effect = effect_begin(f, s, t, e->name, former);

@@ -14,7 +14,8 @@ static struct story *going_on(const struct folding *f, enum story_kind kind, uin
 
     while (s != NULL && (s->kind != kind || s->node != node))
         s = s->older;
-    return s != NULL && !s->over ? s : NULL;
+    /* The events of groups follow those of the nodes in a command. */
+    return s != NULL && (!s->over || s->back_index == f->event->index) ? s : NULL;
 }
 
 /* Get the story of `kind` and `node` that the event's command has begun; `node` 0: of any. */
@@ -33,7 +34,8 @@ struct story *story_of_command(const struct folding *f)
          s = s->older)
         if (s->kind <= STORY_RECOVERY)
             return s;
-    return NULL;
+    const struct standstill *still = &f->chronicle->standstill;
+    return still->node_index == f->event->index ? still->story : NULL;
 }
 
 static struct story *found_or_begun(const struct folding *f, struct story *found,
@@ -117,6 +119,8 @@ struct story *story_of_node(const struct folding *f, uint32_t node, enum cause c
             s = s->older;
     if (s == NULL)
         s = going_on(f, kind, node);
+    if (s == NULL && kind == STORY_DEPARTURE)
+        s = outage_of_node(f, node);
     return s != NULL ? s : begin_late(f, kind, node);
 }
 
@@ -135,7 +139,7 @@ static void count_from_last_sign(struct story *s, const struct event *e)
 {
     uint64_t ms = duration_in(e->text, "not heard of for ");
 
-    if (ms == 0 || ms >= e->stamp_ms)
+    if (ms == 0 || ms >= e->stamp_ms || s->kind == STORY_OUTAGE)
         return;
     s->silence = (struct silence){.from_ms = e->stamp_ms - ms, .ms = ms};
     for (unsigned i = 0; i < s->effect_count; i++)
@@ -146,38 +150,55 @@ static void count_from_last_sign(struct story *s, const struct event *e)
 static struct story *go_down(const struct folding *f)
 {
     const struct event *e = f->event;
-    struct story *s = departure(f), *pause = going_on(f, STORY_PAUSE, e->node);
+    struct story *pause = going_on(f, STORY_PAUSE, e->node);
+    bool has_story = departure_of(f, e->node) != NULL;
+    struct story *outage = outage_of_departure(f, has_story);
 
-    s->cause = e->cause;
+    if (pause != NULL)
+        pause->over = true;
+    if (outage != NULL && !has_story)
+        return outage;
+    struct story *s = departure(f);
+    /* The last nodes of a cluster that stops have no majority to tell that they are done. */
+    s->cause = s->leaving && e->cause == CAUSE_NODE_RESTARTED && outage_is_recent(f)
+                   ? CAUSE_NODE_STOPPED
+                   : e->cause;
     if (e->cause != CAUSE_NODE_STOPPED)
         s->silence = silences_present(&f->chronicle->silences, e->node);
     if (s->silence.ms == 0)
         s->silence.from_ms = e->stamp_ms;
-    if (pause != NULL)
-        pause->over = true;
+    return s;
+}
+
+static struct story *arrive(const struct folding *f, uint64_t absence_ms)
+{
+    struct story *s = absence_ms == 0 ? story_to_continue(f, STORY_ARRIVAL, TOGETHER_MS) : NULL;
+
+    s = found_or_begun(f, s != NULL && s->absence_ms == 0 ? s : NULL, STORY_ARRIVAL);
+    s->absence_ms = absence_ms;
+    story_add_name(s, &s->names, f->event->name);
     return s;
 }
 
 static struct story *come_up(const struct folding *f)
 {
     const struct event *e = f->event;
-    struct story *gone = going_on(f, STORY_DEPARTURE, e->node), *s;
+    struct story *gone = going_on(f, STORY_DEPARTURE, e->node);
+    const struct story *took = outage_of_node(f, e->node);
+    uint64_t left_ms = took != NULL   ? took->outage->from_ms
+                       : gone != NULL ? gone->silence.from_ms
+                                      : 0;
+    uint64_t absence_ms = left_ms != 0 && left_ms < e->stamp_ms ? e->stamp_ms - left_ms : 0;
+    struct story *outage = gone != NULL || took != NULL ? outage_of_arrival(f) : NULL;
 
-    if (gone == NULL) {
-        s = story_to_continue(f, STORY_ARRIVAL, TOGETHER_MS);
-        s = found_or_begun(f, s != NULL && s->absence_ms == 0 ? s : NULL, STORY_ARRIVAL);
-        story_add_name(s, e->name);
-        return s;
+    if (gone != NULL) {
+        gone->over = true;
+        gone->back_index = e->index;
+        gone->absence_ms = absence_ms;
     }
-    gone->over = true;
-    if (gone->silence.from_ms != 0 && gone->silence.from_ms < e->stamp_ms)
-        gone->absence_ms = e->stamp_ms - gone->silence.from_ms;
-    if (gone->cause == CAUSE_NODE_RESTARTED)
-        return gone;
-    s = story_begin(f, STORY_ARRIVAL);
-    s->absence_ms = gone->absence_ms;
-    story_add_name(s, e->name);
-    return s;
+    if (outage != NULL)
+        return outage;
+    return gone != NULL && gone->cause == CAUSE_NODE_RESTARTED ? gone : arrive(f, absence_ms);
 }
 
 /* A node tells why it lost its lease in the command that brings it up again. */
@@ -185,6 +206,8 @@ static struct story *tell_lapse(const struct folding *f)
 {
     struct story *s = f->chronicle->newest;
 
+    if (outage_of_node(f, f->event->node) != NULL)
+        return story_of_command(f);
     while (s != NULL && s->kind != STORY_GAP &&
            (s->kind != STORY_DEPARTURE || s->node != f->event->node))
         s = s->older;
@@ -217,6 +240,8 @@ static struct story *drain(const struct folding *f)
     if (s == NULL || (e->cause == CAUSE_DRAIN && !s->leaving && s->index != e->index))
         s = story_begin(f, STORY_PAUSE);
     s->drain = e->cause;
+    if (e->cause == CAUSE_DRAIN_FAILED)
+        effects_leave_behind(f, s);
     return s;
 }
 

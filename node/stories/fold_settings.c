@@ -1,9 +1,14 @@
-/* Folds the events that have no effects: changes of settings, and notes. */
+/* Folds the events that have no effects: changes of settings and of access, and notes. */
+#include <stdlib.h>
+
+#include "base/memory.h"
 #include "node/stories/fold.h"
 #include "node/stories/telling.h"
 
 /* A person who builds a cluster by hand pauses between commands. */
 enum { SITTING_MS = 5 * 60000 };
+/* A script does not pause for so long. */
+enum { SCRIPT_MS = 2000 };
 
 static bool is_setting(const struct event *e)
 {
@@ -18,13 +23,58 @@ static bool is_setting(const struct event *e)
         return e->object == OBJECT_GROUP || e->object == OBJECT_RESOURCE;
     case CAUSE_CONFIGURED:
     case CAUSE_RENAMED:
-    case CAUSE_ACCESS_CHANGED:
-    case CAUSE_INVITED:
-    case CAUSE_INVITATION_REVOKED:
         return true;
     default:
         return false;
     }
+}
+
+/* Get what the event has changed of its object. The text of a *_SET command lists the settings. */
+static const char *part_changed(const struct event *e)
+{
+    switch (e->command) {
+    case COMMAND_CLUSTER_INIT:
+    case COMMAND_GROUP_RENAME:
+    case COMMAND_RESOURCE_RENAME:
+    case COMMAND_NETWORK_RENAME:
+        return "the name";
+    case COMMAND_RESOURCE_DEPEND:
+    case COMMAND_RESOURCE_UNDEPEND:
+    case COMMAND_RESOURCE_DEPENDENCIES:
+        return "the dependencies";
+    case COMMAND_RESOURCE_ADD_OWNER:
+    case COMMAND_RESOURCE_REMOVE_OWNER:
+        return "possible owners";
+    case COMMAND_RESOURCE_MOVE:
+        return "the group";
+    case COMMAND_FENCE_CREATE:
+    case COMMAND_FENCE_DELETE:
+    case COMMAND_FENCE_LEVEL:
+        return "the fence devices";
+    case COMMAND_CLUSTER_SET:
+    case COMMAND_GROUP_SET:
+    case COMMAND_RESOURCE_SET:
+    case COMMAND_NODE_SET:
+    case COMMAND_NETWORK_SET:
+        return e->text != NULL && e->text[0] != '\0' ? e->text : "settings";
+    default:
+        return "settings";
+    }
+}
+
+static struct story *story_of_sitting(const struct folding *f)
+{
+    struct story *s = story_to_continue(f, STORY_SETTINGS, SITTING_MS);
+
+    /* A story that has no room to name another change takes only those of a script. */
+    if (s != NULL && s->sitting->changes.count == STORY_NAMES_MAX)
+        s = story_to_continue(f, STORY_SETTINGS, SCRIPT_MS);
+    if (s != NULL)
+        return s;
+    s = story_begin(f, STORY_SETTINGS);
+    s->sitting = arena_alloc(&s->arena, sizeof *s->sitting);
+    *s->sitting = (struct sitting){0};
+    return s;
 }
 
 bool fold_settings(const struct folding *f)
@@ -33,16 +83,45 @@ bool fold_settings(const struct folding *f)
 
     if (!is_setting(e))
         return false;
-    struct story *s = story_to_continue(f, STORY_SETTINGS, SITTING_MS);
-    if (s == NULL)
-        s = story_begin(f, STORY_SETTINGS);
-    if (e->cause == CAUSE_CREATED)
-        s->created[e->object]++;
-    else if (e->cause == CAUSE_DELETED)
-        s->deleted[e->object]++;
-    else
-        s->changed++;
-    story_add_name(s, e->object == OBJECT_CLUSTER ? "the cluster" : e->name);
+    struct story *s = story_of_sitting(f);
+    struct sitting *sitting = s->sitting;
+
+    if (e->cause == CAUSE_CREATED) {
+        sitting->created[e->object]++;
+        story_add_name(s, &sitting->created_names, e->name);
+    } else if (e->cause == CAUSE_DELETED) {
+        sitting->deleted[e->object]++;
+        story_add_name(s, &sitting->deleted_names, e->name);
+    } else {
+        const char *name = e->object == OBJECT_CLUSTER ? "the cluster" : e->name;
+        char *change = xasprintf("%s of %s", part_changed(e), name);
+
+        story_add_name(s, &s->names, name);
+        story_add_name(s, &sitting->changes, change);
+        free(change);
+    }
+    story_raise(f, s);
+    story_take(f, s);
+    return true;
+}
+
+bool fold_access(const struct folding *f)
+{
+    const struct event *e = f->event;
+
+    /* A node that joins brings its keys, as do the founders: other stories tell that. */
+    bool has_new_keys = e->cause == CAUSE_KEYS_CHANGED && e->command == COMMAND_NODE_KEYS &&
+                        cluster_next_node(f->cluster, NULL) != NULL;
+
+    if (e->cause != CAUSE_ACCESS_CHANGED && e->cause != CAUSE_INVITED &&
+        e->cause != CAUSE_INVITATION_REVOKED && !has_new_keys)
+        return false;
+    struct story *s = story_to_continue(f, STORY_ACCESS, SCRIPT_MS);
+
+    if (s == NULL || s->cause != e->cause || s->events[0]->event.command != e->command)
+        s = story_begin(f, STORY_ACCESS);
+    s->count++;
+    story_raise(f, s);
     story_take(f, s);
     return true;
 }

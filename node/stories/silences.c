@@ -69,6 +69,13 @@ void silences_end_command(struct silences *s, const struct cluster *c, const str
     }
 }
 
+uint64_t silences_heard_ms(const struct silences *s, uint32_t node)
+{
+    unsigned i = position_of(s, node);
+
+    return i < NODES_MAX ? s->nodes[i].at_ms : 0;
+}
+
 struct silence silences_present(const struct silences *s, uint32_t node)
 {
     unsigned i = position_of(s, node);
@@ -90,4 +97,17 @@ struct silence silences_recent(const struct silences *s, const struct cluster *c
         s->nodes[i].last.from_ms + s->nodes[i].last.ms + RECENT_MS < s->command_ms)
         return (struct silence){0};
     return s->nodes[i].last;
+}
+
+bool silence_outlasts_leases(const struct cluster *c, uint64_t from_ms, uint64_t to_ms)
+{
+    const struct node *n = NULL;
+    uint32_t lease_ms = 0;
+
+    if (to_ms <= from_ms)
+        return false;
+    while ((n = cluster_next_node(c, n)) != NULL)
+        if (n->life.lease_ms > lease_ms)
+            lease_ms = n->life.lease_ms;
+    return lease_ms != 0 && to_ms - from_ms > lease_ms;
 }

@@ -21,9 +21,15 @@ struct silences {
  * if they are folded between the two calls. */
 void silences_begin_command(struct silences *s, const struct cluster *c);
 void silences_end_command(struct silences *s, const struct cluster *c, const struct command *cmd);
+/* Get the stamp of the last renewal of `node`; 0: none is known. */
+uint64_t silences_heard_ms(const struct silences *s, uint32_t node);
 /* Get the time since the last renewal of `node`. */
 struct silence silences_present(const struct silences *s, uint32_t node);
 /* Get the silence in which a lease of `node` may have run out a short while ago. */
 struct silence silences_recent(const struct silences *s, const struct cluster *c, uint32_t node);
+
+/* Return whether every lease has run out at `to_ms` if the log has no command since `from_ms`.
+ * Below level 3 the state does not know how long leases last, and the answer is false. */
+bool silence_outlasts_leases(const struct cluster *c, uint64_t from_ms, uint64_t to_ms);
 
 #endif

@@ -13,6 +13,7 @@ enum story_kind {
     STORY_PAUSE, /* With or without a drain. */
     STORY_RESUME,
     STORY_EVICTION,
+    STORY_OUTAGE,   /* The cluster decided nothing for longer than a lease. */
     STORY_RECOVERY, /* The cluster went on without its majority. */
     /* Of groups. */
     STORY_LAPSE, /* Leases ran out, and their nodes were not declared down. */
@@ -27,8 +28,25 @@ enum story_kind {
     STORY_END, /* A resource has stopped by itself. */
     /* Without effects. */
     STORY_SETTINGS,
+    STORY_ACCESS,
     STORY_NOTE, /* A single event: its first. */
     STORY_GAP,  /* Events that this node has not seen. */
+};
+
+enum { STORY_EVENTS_MAX = 40, STORY_NAMES_MAX = 5, HOPS_MAX = 4 };
+
+/* The first different names of some set. */
+struct story_names {
+    const char *items[STORY_NAMES_MAX];
+    unsigned count;
+    bool has_more;
+};
+
+/* The last owners of a group between its first and its present one, the oldest first. */
+struct hops {
+    const char *nodes[HOPS_MAX];
+    unsigned count;
+    bool has_earlier;
 };
 
 /* The effect of a story's cause on one group. */
@@ -37,6 +55,7 @@ struct effect {
     uint64_t group;
     const char *name;
     const char *from, *to; /* The first and the last owner. */
+    struct hops *hops;     /* NULL: there was no other owner. */
     uint64_t index;        /* Of the command that began it. */
     /* The group is not yet as it should be. An effect stays open even when a later story has taken
      * the group over: the group is away until it runs again. */
@@ -44,11 +63,15 @@ struct effect {
     bool taken_over; /* Since then only `open` and the times have changed. */
     bool unknown;    /* The end fell into a gap. */
     bool with_node;  /* `left_ms` is the last sign of life of the story's node. */
+    bool then_failed;    /* The group ran, and failed soon after: another story tells that. */
+    bool left_behind;    /* A drain did not move the group; `setback` says why. */
+    const char *overdue; /* The first resource whose stop ran into its timeout; may be NULL. */
     enum group_state state;
     enum cause setback; /* Why the operation was given up or undone; else CAUSE_NONE. */
     uint64_t left_ms;   /* Since when the group is away; 0: it is not. */
     uint64_t away_ms;   /* Without the time since `left_ms`. */
-    /* The first failure of a resource, how many there were, and what was done about the last. */
+    /* The first failure of a resource, how many there were, and what was done about the last. The
+     * end of a lease is no failure. */
     const struct event *failure;
     unsigned failures;
     enum cause verdict;
@@ -61,7 +84,24 @@ struct silence {
     uint64_t stall_ms;    /* The part of it in which the cluster applied no command at all. */
 };
 
-enum { STORY_EVENTS_MAX = 40, STORY_NAMES_MAX = 3 };
+struct outage {
+    uint64_t from_ms, to_ms; /* Stamps of the last command before it, and of the first after it. */
+    bool is_total;           /* No node has lived through it. */
+    struct story_names restarted, lost, returned; /* `returned`: down before, up at its end. */
+    /* The nodes whose departures it tells. */
+    struct casualty {
+        uint32_t node;
+        uint64_t back_index; /* Of the command that brought the node up again; 0: none yet. */
+    } casualties[NODES_MAX];
+    unsigned casualty_count;
+};
+
+/* The changes of a story of settings. */
+struct sitting {
+    unsigned created[OBJECT_NETWORK + 1], deleted[OBJECT_NETWORK + 1]; /* By enum object_kind. */
+    struct story_names created_names, deleted_names;
+    struct story_names changes; /* Such as "CommandLine of job". */
+};
 
 struct story_node {
     uint32_t id;
@@ -73,6 +113,9 @@ struct story {
     uint64_t index; /* Index and stamp of the command that began it. */
     uint64_t stamp_ms;
     uint64_t last_ms; /* Stamp of its last event. */
+    /* Number and stamp of the event by which it is listed: its first, or the last that repeated its
+     * cause, such as another failure. No two stories have the same position. */
+    uint64_t position, position_ms;
     enum story_kind kind;
     enum cause cause; /* Of its first event; of a departure, why the node is down, if it is. */
     enum object_kind object;
@@ -88,17 +131,24 @@ struct story {
     enum cause lapse;    /* Why it lost its lease, by its own word. */
     uint64_t lapse_ms;   /* How long that reason lasted. */
     bool over;           /* The node is back or gone for good, or the drain was ended. */
+    uint64_t back_index; /* Of the command that brought the node back; 0: none. */
     uint64_t absence_ms; /* How long it was away, once it is back; also of its arrival. */
     enum cause drain;    /* Of a departure or pause: the last step of its drain. */
 
-    /* Of settings, by enum object_kind; `changed` counts events. Of a gap, `changed` counts the
-     * missing events. */
-    unsigned created[OBJECT_NETWORK + 1], deleted[OBJECT_NETWORK + 1];
-    uint64_t changed;
-    /* The first different objects of settings, or nodes of an arrival or lapse. */
-    const char *names[STORY_NAMES_MAX];
-    unsigned name_count;
-    bool has_more_names;
+    struct outage *outage;   /* Of an outage. */
+    struct sitting *sitting; /* Of settings. */
+    uint64_t count;          /* Of access, its changes; of a gap, the missing events. */
+    /* The objects whose settings were changed, the nodes of an arrival or lapse, or the groups that
+     * a drain has left behind. */
+    struct story_names names;
+
+    /* The last failure of a resource, if there was one. A crash loop may go on for ever, so each
+     * failure replaces the one before in memory of its own. */
+    struct last_failure {
+        char *resource, *text; /* Owned; `text` may be NULL. */
+        const char *node;
+        uint32_t code;
+    } last_failure;
 
     struct effect **effects; /* In the order in which they began; the array is owned. */
     unsigned effect_count;

@@ -1,10 +1,11 @@
-/* The words for stories of groups, and for effects. */
+/* The words for stories of groups. */
 #include "node/stories/telling.h"
 
 #include <inttypes.h>
 
 #include "base/duration.h"
 #include "base/error.h"
+#include "base/scan.h"
 
 /* ------------------------------------------------------------------ parts */
 
@@ -15,19 +16,23 @@ void telling_add(struct telling *t, struct arena *a, const char *sentence)
 
 void telling_add_author(struct telling *t, const struct story *s, struct arena *a)
 {
-    if (s->by != NULL)
-        telling_add(t, a, arena_printf(a, "Asked for by %s", s->by->name));
+    const char *name = s->by != NULL ? s->by->name : NULL;
+
+    if (name != NULL && s->by->kind == AUTHOR_GUEST && scan_text(&name, "a guest of "))
+        telling_add(t, a, arena_printf(a, "Invited by %s", name));
+    else if (name != NULL)
+        telling_add(t, a, arena_printf(a, "Asked for by %s", name));
 }
 
-const char *telling_names(const struct story *s, struct arena *a)
+const char *telling_names(const struct story_names *names, struct arena *a)
 {
-    const char *text = s->name_count > 0 ? s->names[0] : "nodes";
+    const char *text = names->count > 0 ? names->items[0] : "nodes";
 
-    for (unsigned i = 1; i < s->name_count; i++)
+    for (unsigned i = 1; i < names->count; i++)
         text = arena_printf(a, "%s%s%s", text,
-                            i + 1 == s->name_count && !s->has_more_names ? " and " : ", ",
-                            s->names[i]);
-    return s->has_more_names ? arena_printf(a, "%s and others", text) : text;
+                            i + 1 == names->count && !names->has_more ? " and " : ", ",
+                            names->items[i]);
+    return names->has_more ? arena_printf(a, "%s and others", text) : text;
 }
 
 /* Get "web", "web and db" or "3 groups". */
@@ -42,24 +47,28 @@ static const char *subject_of(const struct story *s, struct arena *a)
 
 /* --------------------------------------------------------------- failures */
 
-static const char *failure_in_words(const struct event *failure, struct arena *a)
+static const char *last_failure_in_words(const struct story *s, struct arena *a)
 {
-    bool has_words = failure->text != NULL && failure->text[0] != '\0';
+    const struct last_failure *last = &s->last_failure;
+    bool has_words = last->text != NULL && last->text[0] != '\0';
 
-    return arena_printf(a, "%s (error %u)", has_words ? failure->text : error_text(failure->code),
-                        failure->code);
+    return arena_printf(a, "%s: %s (error %u)", last->node != NULL ? last->node : "its node",
+                        has_words ? last->text : error_text(last->code), last->code);
+}
+
+static const char *times_in_words(unsigned count, struct arena *a)
+{
+    return count == 2 ? "twice" : arena_printf(a, "%u times", count);
 }
 
 static void add_verdict(struct telling *t, const struct effect *effect, struct arena *a)
 {
     struct phrase phrase;
 
-    if (effect->failures > 1)
-        telling_add(t, a, arena_printf(a, "It failed %u times in all", effect->failures));
     if (effect->verdict == CAUSE_RESTART)
         telling_add(t, a,
-                    effect->from == effect->to ? "It was restarted in place"
-                                               : "It was restarted after a failover");
+                    effect->from == effect->to && effect->hops == NULL ? "It was restarted in place"
+                                                                       : "It was restarted there");
     else if (effect->verdict == CAUSE_FAILOVER)
         telling_add(t, a, "No restart was left to try, so its group was failed over");
     else if (effect->verdict != CAUSE_NONE && effect->verdict != CAUSE_RETURNED &&
@@ -76,18 +85,26 @@ static struct telling of_failure(const struct story *s, struct arena *a)
 
     if (s->effect_count > 1) {
         t.title = arena_printf(a, "Resources of %s failed", subject_of(s, a));
-        telling_add(
-            &t, a,
-            arena_printf(a, "The first was %s: %s", s->name, failure_in_words(first->failure, a)));
+        telling_add(&t, a,
+                    arena_printf(a, "The last was %s on %s", s->last_failure.resource,
+                                 last_failure_in_words(s, a)));
         return t;
     }
     t.title = arena_printf(a, "%s of %s failed", s->name, first->name);
     if (strcmp(s->name, first->name) == 0)
         t.title = arena_printf(a, "%s failed", s->name);
-    telling_add(&t, a,
-                arena_printf(a, "%s %s: %s", first->failures > 1 ? "First on" : "On",
-                             first->from != NULL ? first->from : "its node",
-                             failure_in_words(first->failure, a)));
+    if (first->failures == 1) {
+        telling_add(&t, a, arena_printf(a, "On %s", last_failure_in_words(s, a)));
+    } else {
+        telling_add(
+            &t, a,
+            arena_printf(
+                a, "%s failed %s in %s", first->name, times_in_words(first->failures, a),
+                text_duration(a, s->position_ms > s->stamp_ms ? s->position_ms - s->stamp_ms : 0)));
+        telling_add(&t, a,
+                    arena_printf(a, "The last failure was of %s on %s", s->last_failure.resource,
+                                 last_failure_in_words(s, a)));
+    }
     add_verdict(&t, first, a);
     return t;
 }
@@ -95,8 +112,8 @@ static struct telling of_failure(const struct story *s, struct arena *a)
 static struct telling of_lapse(const struct story *s, struct arena *a)
 {
     const struct silence *silence = &s->silence;
-    const char *nodes = telling_names(s, a);
-    bool one = s->name_count == 1;
+    const char *nodes = telling_names(&s->names, a);
+    bool one = s->names.count == 1;
     struct telling t = {"lapse", SIGN_WARNING,
                         arena_printf(a, "The lease%s of %s ran out", one ? "" : "s", nodes), ""};
 
@@ -136,15 +153,6 @@ static const struct {
     [STORY_PREEMPTION] = {"preemption", "taken offline to make room", SIGN_WARNING},
 };
 
-static bool has_missed_its_aim(const struct effect *effect)
-{
-    if (effect->story->kind == STORY_STOP || effect->story->kind == STORY_PREEMPTION)
-        return effect->setback != CAUSE_NONE;
-    return effect->setback != CAUSE_NONE ||
-           (effect->failures > 0 && effect->state != GROUP_ONLINE &&
-            effect->state != GROUP_PENDING && effect->verdict != CAUSE_RESTART);
-}
-
 static const char *verb_of(const struct story *s)
 {
     bool one = s->effect_count == 1, under_way = false;
@@ -153,7 +161,7 @@ static const char *verb_of(const struct story *s)
     for (unsigned i = 0; i < s->effect_count; i++) {
         const struct effect *effect = s->effects[i];
 
-        if (has_missed_its_aim(effect))
+        if (telling_has_missed_its_aim(effect))
             missed++;
         else if (s->kind != STORY_PREEMPTION)
             under_way |= effect->open && !effect->taken_over;
@@ -185,8 +193,11 @@ static struct telling of_operation(const struct story *s, struct arena *a)
         telling_add_author(&t, s, a);
     if (s->effect_count == 1 && first->failure != NULL) {
         telling_add(&t, a,
-                    arena_printf(a, "Resource %s failed: %s", first->failure->name,
-                                 failure_in_words(first->failure, a)));
+                    arena_printf(a, "Resource %s failed on %s", s->last_failure.resource,
+                                 last_failure_in_words(s, a)));
+        if (first->failures > 1)
+            telling_add(&t, a,
+                        arena_printf(a, "That was the last of %u failures", first->failures));
         add_verdict(&t, first, a);
     }
     return t;
@@ -209,6 +220,8 @@ static struct telling of_kind(const struct story *s, struct arena *a)
                                 "A resource has ended by itself, in good order."};
     case STORY_SETTINGS:
         return telling_of_settings(s, a);
+    case STORY_ACCESS:
+        return telling_of_access(s, a);
     case STORY_NOTE:
         return telling_of_note(s, a);
     case STORY_GAP:
@@ -217,7 +230,7 @@ static struct telling of_kind(const struct story *s, struct arena *a)
             arena_printf(a,
                          "It went on from a snapshot, after a start or because it was far behind, "
                          "and lacks %" PRIu64 " event%s. Another node may know more.",
-                         s->changed, plural_s(s->changed))};
+                         s->count, plural_s(s->count))};
     default:
         return of_operation(s, a);
     }
@@ -230,47 +243,4 @@ struct telling telling_of_story(const struct story *s, struct arena *a)
     if (s->incomplete && s->kind != STORY_GAP)
         telling_add(&t, a, "This node has seen only a part of this story");
     return t;
-}
-
-/* ---------------------------------------------------------------- effects */
-
-enum sign telling_sign_of_effect(const struct effect *effect)
-{
-    if (effect->unknown || has_missed_its_aim(effect))
-        return SIGN_WARNING;
-    return effect->state == GROUP_OFFLINE && !effect->taken_over ? SIGN_OFF : SIGN_OK;
-}
-
-static const char *outcome_of(const struct effect *effect)
-{
-    if (effect->unknown)
-        return ", the rest is not known";
-    switch (effect->setback) {
-    case CAUSE_CANCELLED:
-        return ", cancelled";
-    case CAUSE_RETURNED:
-        return ", came back after a failure";
-    case CAUSE_STAYED_ONLINE:
-        return ", could not be stopped";
-    default:
-        break;
-    }
-    if (has_missed_its_aim(effect))
-        return ", failed";
-    return effect->state == GROUP_OFFLINE && !effect->taken_over &&
-                   effect->story->kind != STORY_STOP
-               ? ", Offline"
-               : "";
-}
-
-const char *telling_of_effect(const struct effect *effect, const char *now, struct arena *a)
-{
-    const char *from = effect->from != NULL ? effect->from : "?";
-    const char *to = effect->to != NULL ? effect->to : "?";
-    bool moved = effect->from != effect->to, was_away = !effect->open && effect->away_ms > 0;
-
-    return arena_printf(a, "%s%s%s%s%s%s%s", moved ? from : "on", moved ? " → " : " ", to,
-                        effect->open ? ", " : "", effect->open ? now : outcome_of(effect),
-                        was_away ? ", away for " : "",
-                        was_away ? text_duration(a, effect->away_ms) : "");
 }

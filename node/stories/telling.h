@@ -23,14 +23,17 @@ const char *telling_of_effect(const struct effect *effect, const char *now, stru
 /* Return whether `e` is worth a story of its own although it has no effects. */
 bool telling_has_note(const struct event *e);
 
-/* Shared by telling.c, telling_node.c and telling_note.c. */
+/* Shared by the files telling*.c. */
 struct telling telling_of_node(const struct story *s, struct arena *a);
 struct telling telling_of_note(const struct story *s, struct arena *a);
 struct telling telling_of_settings(const struct story *s, struct arena *a);
+struct telling telling_of_access(const struct story *s, struct arena *a);
+/* Return whether the group did not end up as the effect's story meant it to. */
+bool telling_has_missed_its_aim(const struct effect *effect);
 /* Append a sentence to the text. */
 void telling_add(struct telling *t, struct arena *a, const char *sentence);
 void telling_add_author(struct telling *t, const struct story *s, struct arena *a);
 /* Get "a, b and c", or "a, b, c and others". */
-const char *telling_names(const struct story *s, struct arena *a);
+const char *telling_names(const struct story_names *names, struct arena *a);
 
 #endif

@@ -1,4 +1,6 @@
 /* The words for stories of nodes. */
+#include <time.h>
+
 #include "base/duration.h"
 #include "node/stories/telling.h"
 
@@ -51,6 +53,11 @@ static const char *fencing_in_words(const struct story *s)
     }
 }
 
+static const char *left_behind(const struct story *s, struct arena *a)
+{
+    return s->names.count > 0 ? telling_names(&s->names, a) : "Some groups";
+}
+
 static struct telling of_departure(const struct story *s, struct arena *a)
 {
     struct telling t = departure_title(s, a);
@@ -59,13 +66,14 @@ static struct telling of_departure(const struct story *s, struct arena *a)
     telling_add_author(&t, s, a);
     if (s->cause == CAUSE_NODE_RESTARTED)
         telling_add(&t, a, "It was back before it was declared down, and what ran there had ended");
-    if (s->silence.ms != 0 && (s->cause == CAUSE_NODE_LEASE_EXPIRED || s->by == NULL))
+    if (s->silence.ms != 0 && s->cause != CAUSE_NODE_STOPPED &&
+        (s->cause == CAUSE_NODE_LEASE_EXPIRED || s->by == NULL))
         telling_add(&t, a,
                     arena_printf(a, "It was not heard of for %s", text_duration(a, s->silence.ms)));
     if (fencing_in_words(s) != NULL)
         telling_add(&t, a, fencing_in_words(s));
     if (s->drain == CAUSE_DRAIN_FAILED)
-        telling_add(&t, a, "Some groups could not move away first");
+        telling_add(&t, a, arena_printf(a, "%s could not move away first", left_behind(s, a)));
     if (s->lapse != CAUSE_NONE)
         telling_add(&t, a,
                     arena_printf(a, "By its own word %s, for %s",
@@ -76,9 +84,10 @@ static struct telling of_departure(const struct story *s, struct arena *a)
 
 static struct telling of_arrival(const struct story *s, struct arena *a)
 {
-    struct telling t = {
-        "node-up", SIGN_OK,
-        arena_printf(a, "%s came %s", telling_names(s, a), s->absence_ms != 0 ? "back" : "up"), ""};
+    struct telling t = {"node-up", SIGN_OK,
+                        arena_printf(a, "%s came %s", telling_names(&s->names, a),
+                                     s->absence_ms != 0 ? "back" : "up"),
+                        ""};
 
     if (s->absence_ms != 0)
         telling_add(&t, a, arena_printf(a, "It was away for %s", text_duration(a, s->absence_ms)));
@@ -100,6 +109,55 @@ static struct telling of_pause(const struct story *s, struct arena *a)
     }
 }
 
+static const char *utc_time(uint64_t ms, bool with_day, struct arena *a)
+{
+    time_t seconds = (time_t)(ms / 1000);
+    char text[48] = "?";
+    struct tm utc;
+
+    if (gmtime_r(&seconds, &utc) != NULL)
+        strftime(text, sizeof text, with_day ? "%F %T" : "%T", &utc);
+    return arena_printf(a, "%s", text);
+}
+
+static void add_nodes(struct telling *t, const struct story_names *nodes, const char *did,
+                      struct arena *a)
+{
+    if (nodes->count > 0)
+        telling_add(t, a, arena_printf(a, "%s %s", telling_names(nodes, a), did));
+}
+
+static bool has_stopped_any(const struct story *s)
+{
+    for (unsigned i = 0; i < s->effect_count; i++)
+        if (s->effects[i]->left_ms != 0 || s->effects[i]->away_ms != 0)
+            return true;
+    return false;
+}
+
+static struct telling of_outage(const struct story *s, struct arena *a)
+{
+    enum { DAY_MS = 24 * 3600 * 1000 };
+    const struct outage *o = s->outage;
+    const char *length = text_duration(a, o->to_ms - o->from_ms);
+    bool with_day = o->from_ms / DAY_MS != o->to_ms / DAY_MS;
+    struct telling t = {"outage", SIGN_WARNING, NULL, ""};
+
+    t.title = o->is_total ? arena_printf(a, "The whole cluster was down for %s", length)
+                          : arena_printf(a, "No majority for %s%s", length,
+                                         has_stopped_any(s) ? ": all services stopped" : "");
+    telling_add(&t, a,
+                arena_printf(a, "From %s to %s UTC the cluster could decide nothing%s",
+                             utc_time(o->from_ms, with_day, a), utc_time(o->to_ms, with_day, a),
+                             o->is_total ? ""
+                                         : ": too few nodes ran or reached each other, or they "
+                                           "stalled"));
+    add_nodes(&t, &o->returned, "came back", a);
+    add_nodes(&t, &o->restarted, "started anew", a);
+    add_nodes(&t, &o->lost, "stayed silent, and could be declared lost only afterwards", a);
+    return t;
+}
+
 struct telling telling_of_node(const struct story *s, struct arena *a)
 {
     struct telling t;
@@ -109,8 +167,12 @@ struct telling telling_of_node(const struct story *s, struct arena *a)
         return of_departure(s, a);
     case STORY_ARRIVAL:
         return of_arrival(s, a);
+    case STORY_OUTAGE:
+        return of_outage(s, a);
     case STORY_PAUSE:
         t = of_pause(s, a);
+        if (s->drain == CAUSE_DRAIN_FAILED)
+            telling_add(&t, a, arena_printf(a, "%s stayed there", left_behind(s, a)));
         break;
     case STORY_RESUME:
         t = titled(s, "node-resumed", SIGN_OK, "was resumed", a);

@@ -1,6 +1,4 @@
-/* The words for stories without effects: settings and notes. */
-#include <inttypes.h>
-
+/* The words for stories of settings, and for notes. */
 #include "node/stories/telling.h"
 
 /* ------------------------------------------------------------------ notes */
@@ -64,7 +62,7 @@ static unsigned objects_in(const unsigned counts[])
     return counts[OBJECT_GROUP] + counts[OBJECT_RESOURCE];
 }
 
-/* Get "web", or "2 groups and 5 resources". */
+/* Get "2 groups and 5 resources". */
 static const char *objects_in_words(const unsigned counts[], struct arena *a)
 {
     unsigned groups = counts[OBJECT_GROUP], resources = counts[OBJECT_RESOURCE];
@@ -78,57 +76,41 @@ static const char *objects_in_words(const unsigned counts[], struct arena *a)
 
 static const char *objects_were(const unsigned counts[], const char *done, struct arena *a)
 {
-    return arena_printf(a, "%s %s %s", objects_in_words(counts, a),
-                        objects_in(counts) == 1 ? "was" : "were", done);
+    return arena_printf(a, "%s were %s", objects_in_words(counts, a), done);
 }
 
-static bool is_about_access(const struct story *s)
+static const char *changes_in_words(const struct story_names *changes, struct arena *a)
 {
-    for (unsigned i = 0; i < s->event_count; i++)
-        if (s->events[i]->event.cause == CAUSE_CONFIGURED ||
-            s->events[i]->event.object != OBJECT_CLUSTER)
-            return false;
-    return !s->has_more_events;
-}
+    const char *text = changes->items[0];
 
-static const char *access_in_words(const struct story *s)
-{
-    enum command_kind command = s->events[0]->event.command;
-
-    if (s->event_count == 1 && command == COMMAND_INVITATION_CREATE)
-        return "An invitation was made";
-    if (s->event_count == 1 && command == COMMAND_USER_JOIN)
-        return "An invited user logged in";
-    return "Access to the cluster was changed";
+    for (unsigned i = 1; i < changes->count; i++) /* A change may have commas of its own. */
+        text = arena_printf(a, "%s; %s", text, changes->items[i]);
+    return arena_printf(a, "Changed: %s%s", text, changes->has_more ? "; and more" : "");
 }
 
 struct telling telling_of_settings(const struct story *s, struct arena *a)
 {
-    unsigned created = objects_in(s->created), deleted = objects_in(s->deleted);
+    const struct sitting *sitting = s->sitting;
+    unsigned created = objects_in(sitting->created), deleted = objects_in(sitting->deleted);
     struct telling t = {"settings", SIGN_OK, NULL, ""};
-    const struct event *first = &s->events[0]->event;
 
-    if (first->command == COMMAND_CLUSTER_INIT && s->changed == 1 && created == 0)
-        return (struct telling){t.kind, t.sign, "The cluster was founded", ""};
-    if (created + deleted == 0 && is_about_access(s)) {
-        t.title = access_in_words(s);
-    } else if (created + deleted == 0) {
-        t.title = arena_printf(a, "Settings of %s were changed", telling_names(s, a));
-    } else if (created + deleted == 1 && s->name_count == 1) {
-        t.title = arena_printf(a, "%s was %s", s->name, created > 0 ? "created" : "deleted");
-    } else {
-        t.title = created > 0 ? objects_were(s->created, "created", a)
-                              : objects_were(s->deleted, "deleted", a);
-        telling_add(&t, a, arena_printf(a, "This concerns %s", telling_names(s, a)));
-    }
-    if (s->event_count == 1 && s->changed == 1 && first->text != NULL && first->text[0] != '\0')
-        telling_add(&t, a, arena_printf(a, "In detail: %s", first->text));
-    if (created > 0 && deleted > 0)
-        telling_add(&t, a, objects_were(s->deleted, "deleted", a));
-    if (s->changed > (created + deleted == 0))
+    if (created + deleted == 0)
+        t.title = arena_printf(a, "Settings of %s were changed", telling_names(&s->names, a));
+    else if (created == 1)
+        t.title = arena_printf(a, "%s was created", sitting->created_names.items[0]);
+    else if (created > 1)
+        t.title = objects_were(sitting->created, "created", a);
+    else if (deleted == 1)
+        t.title = arena_printf(a, "%s was deleted", sitting->deleted_names.items[0]);
+    else
+        t.title = objects_were(sitting->deleted, "deleted", a);
+    if (created > 1)
+        telling_add(&t, a, arena_printf(a, "New: %s", telling_names(&sitting->created_names, a)));
+    if (deleted > (created == 0))
         telling_add(&t, a,
-                    arena_printf(a, "Settings were changed %" PRIu64 " time%s", s->changed,
-                                 plural_s(s->changed)));
+                    arena_printf(a, "Deleted: %s", telling_names(&sitting->deleted_names, a)));
+    if (sitting->changes.count > 0)
+        telling_add(&t, a, changes_in_words(&sitting->changes, a));
     telling_add_author(&t, s, a);
     return t;
 }

@@ -253,7 +253,7 @@ static const struct {
     {"type.get", TYPE},
     {"events.list", "[" EVENT "]"},
     {"stories.list",
-     "[{\"id\":7,\"stamp_ms\":1700000000000,\"mark\":\"ok\",\"title\":\"n1 came up\","
+     "[{\"id\":7,\"latest_ms\":1700000000000,\"mark\":\"ok\",\"title\":\"n1 came up\","
      "\"text\":\"\",\"count\":0,\"effects\":[]}]"},
     {"events.follow", "{}"},
     {"cluster.get",

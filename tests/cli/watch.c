@@ -53,7 +53,7 @@ static struct page small(void)
             "{'name':'-it`s','mark':'critical','word':'Failed'}]},"
             "{'name':'n3','mark':'ok','word':'Up','groups':["
             "{'name':'backup','mark':'off','word':'Offline, as wanted'}]}],"
-            "'stories':[{'id':7,'stamp_ms':95000,'mark':'ok','title':'web was moved','count':1,"
+            "'stories':[{'id':7,'latest_ms':95000,'mark':'ok','title':'web was moved','count':1,"
             "'text':'ops asked.','effects':[{'group':'web','mark':'ok','text':'n1 → n2'}]}]}"),
         .risk = tree("{'quorum':true,'mark':'ok','text':'Any one node may fail.','nodes':["
                      "{'name':'n2','mark':'ok','text':'web → n3'}]}")};

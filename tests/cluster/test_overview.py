@@ -1,7 +1,9 @@
 """The overview and the stories, as the nodes of a real cluster tell them."""
 
 import contextlib
+import re
 import time
+from datetime import datetime, timezone
 
 import pytest
 
@@ -119,22 +121,31 @@ def test_a_large_failover_keeps_its_beginning_and_no_majority_shows_nothing_as_r
         assert not any(item["actions"] for item in alone["attention"])
 
 
-def test_leases_that_ran_out_in_a_stall_tell_their_cause():
-    with Cluster(3) as c, contextlib.closing(Client(c, first="n1")) as client:
+def test_a_time_without_a_majority_has_a_story_and_shows_in_the_past():
+    with Cluster(3, lease_ms=2000) as c, contextlib.closing(Client(c, first="n1")) as client:
         make_group(client, "web", "n1")
         overview_when(client, all_run(1))
         c.script("kill", "n2")
         c.script("kill", "n3")
         with contextlib.closing(c.rpc("n1")) as rpc:
-            wait_for(lambda: rpc.call("cluster.overview", stale=True)["copy"]["ended_by_ms"])
-        during_ms = int(time.time() * 1000) + 100
+            wait_for(lambda: not (o := rpc.call("cluster.overview", stale=True))["quorum"]
+                     and o["copy"]["ended_by_ms"])
+        # Until now n1 may have stamped commands, which are committed after the outage.
+        during_ms = int(time.time() * 1000) + 2100
         wait_for(lambda: time.time() * 1000 > during_ms)
         c.script("start", "n2")
 
         def told():
-            return [s for s in client.ask("stories.list") for e in s["effects"]
-                    if e["group"] == "web" and e["away_ms"] and s["stamp_ms"] > during_ms]
-        # On a slow machine the new leader may declare n1 down first, and then that is the story.
-        for s in wait_for(told, 60, lambda: client.ask("stories.list")):
-            assert s["kind"] != "lapse" or "The cluster decided nothing for" in s["text"], s
-            assert s["kind"] in ("lapse", "node-lost", "node-restarted"), s
+            stories = [s for s in client.ask("stories.list") if s["stamp_ms"] > during_ms]
+            away = [e["group"] for s in stories for e in s["effects"] if e["away_ms"]]
+            return away and any(s["kind"] == "outage" and "n2" in s["text"] for s in stories)
+        wait_for(told, 60, lambda: client.ask("stories.list"))
+
+        utc = datetime.fromtimestamp(during_ms / 1000, timezone.utc)
+        at = f"{utc:%Y-%m-%dT%H:%M:%S}.{during_ms % 1000:03}Z"
+        replayed = c.cli("n1", "replay", "--at", at).stdout
+        assert "NO MAJORITY" in replayed and re.search(r"^web +was ", replayed, re.M), replayed
+        watched = c.cli("n1", "watch", "--at", at).stdout
+        assert "no majority" in watched and "nodes up" not in watched, watched
+        with pytest.raises(Refused, match="has not come yet"):
+            client.ask("history.get", time_ms=during_ms + 86400000, detail="overview")

@@ -3,54 +3,13 @@
 #include <criterion/criterion.h>
 
 #include "node/stories/telling.h"
-#include "tests/node/attention_stage.h"
-
-/* The stage is built unseen; its kept events are taken as from a snapshot. */
-struct tale {
-    struct care care;
-    struct chronicle *chronicle;
-    struct arena arena;
-};
-
-static void tale_setup(struct tale *t, unsigned groups)
-{
-    *t = (struct tale){.chronicle = chronicle_new()};
-    care_setup(&t->care);
-    for (unsigned i = 0; i < groups; i++)
-        care_group(&t->care, arena_printf(&t->arena, "g%u", i), NULL, 0);
-    chronicle_on_snapshot(t->chronicle, t->care.cluster);
-}
-
-static void tale_teardown(struct tale *t)
-{
-    chronicle_free(t->chronicle);
-    arena_release(&t->arena);
-    care_teardown(&t->care);
-}
-
-/* Let the chronicle see the last command, which was neither a pulse nor a node's coming. */
-static void see(struct tale *t)
-{
-    chronicle_on_command(t->chronicle, t->care.cluster, &(struct command){.kind = COMMAND_TICK});
-}
+#include "tests/node/tale.h"
 
 static const struct story *expect_title(struct tale *t, const struct story *s, const char *title)
 {
     cr_assert_not_null(s);
     cr_expect_str_eq(telling_of_story(s, &t->arena).title, title);
     return s;
-}
-
-static void lose_a(struct tale *t)
-{
-    care_apply(&t->care,
-               &(struct command){.kind = COMMAND_NODE_DOWN,
-                                 .node_down = {.node = A,
-                                               .incarnation = care_node(&t->care, A)->incarnation,
-                                               .renewed_seq = UINT64_MAX,
-                                               .silent_ms = 2000,
-                                               .cause = CAUSE_NODE_LEASE_EXPIRED}});
-    see(t);
 }
 
 Test(chronicle, building_a_cluster_takes_two_stories)
@@ -69,12 +28,12 @@ Test(chronicle, a_group_is_away_from_the_last_sign_of_life_until_it_runs)
     struct tale t;
 
     tale_setup(&t, 1);
-    lose_a(&t);
+    tale_lose(&t, A);
     const struct story *s = expect_title(&t, chronicle_newest(t.chronicle), "a was lost");
     cr_expect(s->effects[0]->open);
     t.care.facts.now_ms += 600;
     care_report(&t.care, "g0", REPORT_ONLINE, NULL);
-    see(&t);
+    tale_see(&t);
     cr_expect_str_eq(telling_of_effect(s->effects[0], NULL, &t.arena), "a → b, away for 2.6 s");
     tale_teardown(&t);
 }
@@ -84,14 +43,14 @@ Test(chronicle, a_gap_is_told_and_cuts_open_stories_short)
     struct tale t;
 
     tale_setup(&t, 1);
-    lose_a(&t);
+    tale_lose(&t, A);
     const struct story *lost = chronicle_newest(t.chronicle);
     for (unsigned i = 0; i <= EVENTS_MAX; i++)
         care_apply(&t.care, &(struct command){.kind = COMMAND_CLUSTER_SET});
     chronicle_on_snapshot(t.chronicle, t.care.cluster);
     cr_expect(lost->incomplete && lost->effects[0]->unknown && !lost->effects[0]->open);
     cr_expect_eq(lost->newer->kind, STORY_GAP);
-    cr_expect_eq(lost->newer->changed, 1u);
+    cr_expect_eq(lost->newer->count, 1u);
     cr_expect_null(archive_event(chronicle_archive(t.chronicle), lost->id));
     tale_teardown(&t);
 }
@@ -102,15 +61,15 @@ Test(chronicle, old_stories_and_events_go_even_while_their_groups_are_away)
     unsigned count = 0;
 
     tale_setup(&t, 1);
-    lose_a(&t);
+    tale_lose(&t, A);
     for (unsigned i = 0; i < ARCHIVE_EVENTS_MAX; i++) {
         care_apply(&t.care,
                    &(struct command){.kind = i % 2 ? COMMAND_NODE_RESUME : COMMAND_NODE_PAUSE,
                                      .name = "c"});
-        see(&t);
+        tale_see(&t);
     }
     care_report(&t.care, "g0", REPORT_ONLINE, NULL);
-    see(&t);
+    tale_see(&t);
     for (const struct story *s = chronicle_newest(t.chronicle); s != NULL; s = s->older)
         count++;
     cr_expect_eq(count, STORIES_MAX);

@@ -36,7 +36,7 @@ static const struct effect *last_effect(const struct stage *s, const struct grou
         for (unsigned i = 0; i < story->effect_count; i++) {
             const struct effect *effect = story->effects[i];
 
-            if (effect->group == g->id && !effect->taken_over &&
+            if (effect->group == g->id && !effect->taken_over && !effect->left_behind &&
                 (last == NULL || effect->index > last->index))
                 last = effect;
         }

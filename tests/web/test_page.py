@@ -247,10 +247,16 @@ class Tour(Visitor):
         founded_ms = self.client.ask("stories.list", limit=500)[-1]["stamp_ms"]
         page.wait(lambda: int(page.element("#slider").get_attribute("min")) <= founded_ms,
                   "the slider to reach the oldest story")
+        page.wait(lambda: page.count(".timeline .trouble") > 0, "a mark for the loss of n1")
         page.keys(Keys.HOME)  # The slider has the focus.
         page.wait_count("[data-focus=postgres]", 0)
         page.run(PICK_TIME, page.element("#past [type=datetime-local]"), time.time() * 1000)
         page.wait_count("[data-focus=postgres]", 1)
+        page.driver.back()
+        self.see("postgres", "n3")
+        page.driver.execute_script("location.hash = `at=${Date.now() + 86400000}`")
+        page.wait_text("has not come yet", within="#past")
+        assert page.count("[data-focus=postgres]") == 0
         page.driver.back()
         self.see("postgres", "n3")
         page.press("Earlier…", within="#stories")

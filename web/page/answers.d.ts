@@ -69,6 +69,8 @@ interface Story {
     name?: string;
     index: number;
     stamp_ms: number;
+    position: number;
+    latest_ms: number;
     mark?: Mark;
     title?: string;
     text?: string;
@@ -76,6 +78,7 @@ interface Story {
     count?: number;
     effects?: Effect[];
     events?: ClusterEvent[];
+    more_events?: boolean;
 }
 
 interface Effect {

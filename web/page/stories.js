@@ -17,23 +17,32 @@ let kept = [];
 /** The words below the list instead of "Earlier…", or beside it. */
 let end = { reached: false, text: '' };
 
-/** @type {(newest: Story[]) => Story[]} */
+/**
+ * Joins the newest stories and the kept ones. A story that goes on rises, and leaves its old place.
+ * @type {(newest: Story[]) => Story[]}
+ */
 function listed(newest) {
     if (state.atMs !== null || kept.length === 0)
         return newest;
-    const joint = kept.findIndex(story => story.id === newest.at(-1)?.id);
-    if (joint < 0)
+    const lowest = newest[newest.length - 1].position;
+    const ids = new Set(newest.map(story => story.id));
+
+    if (lowest > kept[0].position) {
+        // More has happened than the overview lists: stories between the two would be missing.
         end = { reached: false, text: '' };
-    kept = joint < 0 ? [] : [...newest, ...kept.slice(joint + 1)];
-    return joint < 0 ? newest : kept;
+        kept = [];
+        return newest;
+    }
+    kept = [...newest, ...kept.filter(story => story.position < lowest && !ids.has(story.id))];
+    return kept;
 }
 
 /** @type {(stories: Story[]) => Promise<void>} */
 async function fetchEarlier(stories) {
     try {
-        const { id } = stories[stories.length - 1];
+        const { position } = stories[stories.length - 1];
         /** @type {Story[]} */
-        const earlier = await read(path`/stories?before=${id}&limit=${PAGE}`);
+        const earlier = await read(path`/stories?before=${position}&limit=${PAGE}`);
         const reached = earlier.length < PAGE;
         kept = [...stories, ...earlier];
         end = { reached, text: reached ? 'Nothing earlier is kept.' : '' };
@@ -52,7 +61,7 @@ function storyView(story) {
 
     return h('li.card.story', { key: story.id }, mark(story.mark),
         h('div.words', {}, h('h3', {}, title),
-            h('p.quiet', {}, story.stamp_ms && `${ago(story.stamp_ms)}. `,
+            h('p.quiet', {}, story.latest_ms && `${ago(story.latest_ms)}. `,
                 prose(sentence(story.text))),
             effects.map(effect => h('p.effect', {}, mark(effect.mark),
                 h('span', {}, effect.group, ' ', h('span.quiet', {}, effectText(effect))))),

@@ -53,7 +53,7 @@ const eventRow = ({ stamp_ms, object, name, node, from, to, cause_text, text }) 
 ];
 
 /** @type {(story: Story) => View} */
-function body({ stamp_ms, text, by, effects, events }) {
+function body({ stamp_ms, latest_ms, text, by, effects, events, more_events }) {
     /** @type {(effect: Effect) => View[]} */
     const effectRow = effect => [
         [mark(effect.mark), button(effect.group, () => showGroup(effect.group), 'link')],
@@ -62,12 +62,13 @@ function body({ stamp_ms, text, by, effects, events }) {
 
     return [
         h('p.quiet', {}, `${timeOfDay(stamp_ms)}, ${ago(stamp_ms)}`,
+            latest_ms - stamp_ms >= 1000 && `; last at ${timeOfDay(latest_ms)}, ${ago(latest_ms)}`,
             by?.address && `, by ${author(by)}`),
         h('p', {}, prose(sentence(text))),
         cutTable(['Group', 'What became of it'], effects ?? [], effectRow),
         choicesView(events ?? []),
         events?.length && h('details.events', { key: 'events' },
-            h('summary', {}, counted(events.length, 'event')),
+            h('summary', {}, more_events && 'The first ', counted(events.length, 'event')),
             cutTable(['Time', 'Of', 'Change', 'Cause'], events, eventRow, EVENTS_SHOWN)),
     ];
 }
@@ -79,8 +80,8 @@ export function showStory(brief) {
         load: /** @returns {Promise<Story>} */ () => read(path`/stories/${brief.id}`),
         body,
         buttons: () => [
-            button('The page just before', () => showMoment(brief.stamp_ms - 1)),
-            button('The page at that moment', () => showMoment(brief.stamp_ms)),
+            button('The page just before', () => showMoment(brief.latest_ms - 1)),
+            button('The page at that moment', () => showMoment(brief.latest_ms)),
         ],
         bottom: () => commandLine('events --verbose --since', String(brief.index - 1)),
     });

@@ -119,12 +119,14 @@ const struct schema schemas[] = {
      "kind:group|resource|node index,now_ms:int copy:Copy node:Node asked:Author? ~group:Group "
      "~resource,stays:text? ~groups,failures:[map]"},
     {"History", "The state at an earlier time.",
-     "index,time_ms:int nodes:[Node] groups:[Group] resources:[Resource] events:[Event]"},
+     "index,time_ms:int quorum:bool nodes:[Node] groups:[Group] resources:[Resource] "
+     "events:[Event]"},
     {"Overview", "All that the console shows at first.",
      "name:text index,now_ms:int quorum,past:bool verdict,counts:map "
      "attention:[AttentionItem] nodes,unplaced:[map] stories:[Story]"},
     {"Story", "A cause with its effects on groups.",
-     "id,index,stamp_ms,count:int mark:" MARK " title:text text:text? effects:[map]"},
+     "id,index,stamp_ms,position,latest_ms,count:int mark:" MARK
+     " title:text text:text? effects:[map]"},
     {"Risk", "What the loss of each node would do now.",
      "index:int mark:" MARK " text:text nodes:[map]"},
 

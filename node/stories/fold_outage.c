@@ -1,0 +1,127 @@
+/* Folds all that a time without a majority has caused into one story.
+ *
+ * While there is a majority, the renewals of leases keep the log going. So a standstill of the log
+ * that is longer than a lease has ended all leases. A clock that jumps leaves the same hole in the
+ * stamps: therefore the story begins only with an event that bears the outage out. That is a lease
+ * that ran out, or a node that comes up. The loss of a node does not, since the next leader's clock
+ * may be ahead. */
+#include "node/stories/fold.h"
+
+/* Nodes come up, and monitors report the end of their leases, within this time after an outage. */
+enum { AFTERMATH_MS = 30000 };
+
+void outage_begin_command(struct chronicle *ch, const struct cluster *c)
+{
+    struct standstill *still = &ch->standstill;
+    uint64_t from_ms = ch->silences.command_ms, now_ms = cluster_now_ms(c);
+
+    if (from_ms == 0 || !silence_outlasts_leases(c, from_ms, now_ms))
+        return;
+    /* A majority that was gone again before it had done anything has not ended the standstill. */
+    if (still->story == NULL && still->to_ms != 0 && still->to_ms <= from_ms &&
+        !silence_outlasts_leases(c, still->to_ms, from_ms))
+        from_ms = still->from_ms;
+    *still = (struct standstill){.from_ms = from_ms, .to_ms = now_ms, .index = cluster_index(c)};
+}
+
+bool outage_is_recent(const struct folding *f)
+{
+    const struct standstill *still = &f->chronicle->standstill;
+
+    return still->to_ms != 0 && f->event->stamp_ms <= still->to_ms + AFTERMATH_MS;
+}
+
+static struct story *outage_story(const struct folding *f)
+{
+    struct standstill *still = &f->chronicle->standstill;
+
+    if (still->story != NULL)
+        return still->story;
+    struct story *s = still->story = story_begin(f, STORY_OUTAGE);
+    s->object = OBJECT_CLUSTER;
+    s->name = text_keep(&s->arena, cluster_name(f->cluster));
+    s->outage = arena_alloc(&s->arena, sizeof *s->outage);
+    *s->outage = (struct outage){.from_ms = still->from_ms, .to_ms = still->to_ms};
+    return s;
+}
+
+struct story *outage_of_lapse(const struct folding *f, struct silence silence)
+{
+    bool is_explained = outage_is_recent(f) && silence.from_ms < f->chronicle->standstill.to_ms;
+
+    return is_explained ? outage_story(f) : NULL;
+}
+
+/* ------------------------------------------------------------------ nodes */
+
+/* Note in `s` that the event's node has gone or come. */
+static void note_node(const struct folding *f, struct story *s, struct story_names *list)
+{
+    struct standstill *still = &f->chronicle->standstill;
+    const struct node *n = NULL;
+
+    story_add_name(s, list, f->event->name);
+    still->node_index = f->event->index;
+    do
+        n = cluster_next_node(f->cluster, n);
+    while (n != NULL && (n->state == NODE_DOWN || n->incarnation >= still->index));
+    s->outage->is_total |= n == NULL;
+}
+
+static struct casualty *casualty_of(const struct story *s, uint32_t node)
+{
+    for (unsigned i = 0; s->kind == STORY_OUTAGE && i < s->outage->casualty_count; i++)
+        if (s->outage->casualties[i].node == node)
+            return &s->outage->casualties[i];
+    return NULL;
+}
+
+struct story *outage_of_node(const struct folding *f, uint32_t node)
+{
+    for (struct story *s = f->chronicle->newest; s != NULL && s->kind != STORY_GAP; s = s->older) {
+        const struct casualty *casualty = casualty_of(s, node);
+
+        if (casualty != NULL)
+            return casualty->back_index == 0 || casualty->back_index == f->event->index ? s : NULL;
+    }
+    return NULL;
+}
+
+struct story *outage_of_departure(const struct folding *f, bool has_story)
+{
+    const struct event *e = f->event;
+    const struct standstill *still = &f->chronicle->standstill;
+    bool restarts = e->cause == CAUSE_NODE_RESTARTED;
+    /* An event that has a story already cannot begin another. */
+    bool may_begin = restarts && !has_story && outage_is_recent(f);
+
+    if (e->cause == CAUSE_NODE_STOPPED || (still->story == NULL && !may_begin) ||
+        silences_heard_ms(&f->chronicle->silences, e->node) >= still->to_ms)
+        return NULL;
+    struct story *s = outage_story(f);
+    struct outage *o = s->outage;
+
+    note_node(f, s, restarts ? &o->restarted : &o->lost);
+    if (!has_story && o->casualty_count < NODES_MAX)
+        o->casualties[o->casualty_count++] = (struct casualty){.node = e->node};
+    return s;
+}
+
+struct story *outage_of_arrival(const struct folding *f)
+{
+    const struct event *e = f->event;
+    const struct standstill *still = &f->chronicle->standstill;
+    struct story *took = outage_of_node(f, e->node);
+
+    if (took != NULL)
+        casualty_of(took, e->node)->back_index = e->index;
+    if (still->story != NULL && still->node_index == e->index)
+        return still->story; /* The node has started anew. */
+    if (!outage_is_recent(f) || (took != NULL && took == still->story) ||
+        silences_heard_ms(&f->chronicle->silences, e->node) >= still->to_ms)
+        return NULL;
+    struct story *s = outage_story(f);
+
+    note_node(f, s, &s->outage->returned);
+    return s;
+}
