@@ -49,7 +49,7 @@ def tell(capsys, what, times):
 
 def hold_back_standbys(cluster, client):
     """Gives the stand-bys only the processor time that is left over. After each change they tell
-    each other how far their logs reach: 5 ms of work on each of 64 machines, but 0.3 s of this
+    each other how far their logs reach: 9 ms of work on each of 64 machines, but 0.6 s of this
     one. The voters and n1, which the page waits for, keep their priority."""
     for node in client.ask("node.list"):
         if node["role"] == "standby" and node["name"] != "n1":
