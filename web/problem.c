@@ -60,7 +60,9 @@ static const struct advice {
     {ERROR_GROUP_NOT_FOUND, "GET /api/v1/groups lists the groups"},
     {ERROR_RESOURCE_NOT_FOUND, "GET /api/v1/resources lists the resources"},
     {ERROR_CLUSTER_RESOURCE_TYPE_NOT_FOUND, "GET /api/v1/types lists the types"},
-    {ERROR_HOST_NODE_NOT_AVAILABLE, "choose a node that is Up"},
+    {ERROR_HOST_NODE_NOT_AVAILABLE,
+     "the node must be Up, and able to run all resources of the group"},
+    {ERROR_HOST_NODE_NOT_RESOURCE_OWNER, "choose a node that is in `possible` of each resource"},
     {ERROR_CLUSTER_NODE_PAUSED, "resume it with POST /api/v1/nodes/NODE/resume"},
     {ERROR_SHARING_PAUSED, "resume it with POST /api/v1/nodes/NODE/resume, or wait until it has "
                            "joined a majority"},

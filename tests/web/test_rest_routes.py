@@ -80,8 +80,8 @@ def test_words_and_names_stand_for_numbers(api):
     steps = [{"method": "node.pause", "name": "n2", "drain": True}, {"method": "wait"}]
     for word, is_back in ("now", True), ("none", False):
         resume = {"method": "node.resume", "name": "n2", "failback": word}
-        (group,) = api("POST", "/whatif", {"steps": [*steps, resume]}).json["groups"]
-        assert (group["owner"] == "n2") == is_back
+        groups = api("POST", "/whatif", {"steps": [*steps, resume]}).json["groups"]
+        assert ({g["name"]: g["owner"] for g in groups}["words"] == "n2") == is_back
     api("PUT", "/definition?delete=true", {"group": {"words": {"state": "absent"}}})
 
 
@@ -118,6 +118,9 @@ def walk_groups(api, change):
     change("POST", "/groups/other/rename", {"new_name": "empty"})
     change("DELETE", "/groups/empty")
     change("POST", "/groups/g/online", {"node": "n1"})
+    api("DELETE", "/resources/a/owners/n3")
+    refusal = api("POST", "/groups/g/move", {"node": "n3"}, 409).json
+    assert refusal["detail"] == "n3 is no possible owner"
     change("POST", "/groups/g/move", {"node": "n2"})
     change("POST", "/nodes/n2/pause", {"drain": True})
     change("POST", "/nodes/n2/resume")

@@ -59,6 +59,8 @@ def gated(name, gate):
     ("POST", "/groups/g/move", {"instructions": {"process": "melt"}}, 400, "kill"),
     ("POST", "/groups/g/move", {"queue": 1}, 400, "true or false"),
     ("POST", "/groups/g/move", {"queue": True, "flags": 1}, 400, "not both"),
+    ("POST", "/groups/g/move", {"queue": True, "ignore_locked": True}, 400, "excludes"),
+    ("POST", "/nodes/n1/pause", {"remain": True}, 400, "`remain` needs `drain`"),
     ("POST", "/groups/g/move", {"qeue": True}, 400, " queue"),
     ("POST", "/nodes/n1/resume", {"failback": "yes"}, 400, "none or now or policy"),
     ("POST", "/groups", {"name": "g", "preferred": ["n9"]}, 404, "no such node: n9"),

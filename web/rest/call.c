@@ -63,6 +63,8 @@ static const char *detail_of(struct arena *a, uint32_t code, const char *message
     if (message == NULL || message[0] == '\0' ||
         (error_is_transient(code) && strncmp(message, meaning, strlen(meaning)) == 0))
         return meaning;
+    if (code == ERROR_HOST_NODE_NOT_RESOURCE_OWNER && is_a_name(message, params))
+        return arena_printf(a, "%s is no possible owner", message);
     if (is_a_name(message, params))
         return arena_printf(a, "%s: %s", meaning, message);
     /* The node's own advice is for users of the command. */
@@ -172,7 +174,8 @@ static void remote_refuse(struct remote *remote, const char *about, uint32_t cod
     struct rest *r = remote->data;
 
     r->message = about != NULL ? arena_printf(r->arena, "%s: %s", about, cause) : cause;
-    if (remedy != NULL && strstr(remedy, "holdfast ") == NULL)
+    /* A remedy with an option is of no use without the command. */
+    if (remedy != NULL && strstr(remedy, "--") == NULL)
         r->message = arena_printf(r->arena, "%s (try: %s)", r->message, remedy);
     rest_refusal(r, code);
 }

@@ -119,7 +119,10 @@ static bool decode_map(struct rest *r, const struct param *params, struct value 
 static bool decode_names(struct rest *r, const struct method *m, struct value *params)
 {
     struct value decoded = TREE_MAP, flags = tree_number(0);
+    const char *conflict = flags_conflict(r->arena, m->name, params);
 
+    if (conflict != NULL)
+        return REST_REFUSE(r, "%s", conflict);
     for (uint32_t i = 0; i < params->len; i++) {
         struct value_pair p = params->pairs[i];
         const struct named_flag *f = flag_find(m->name, p.key.str);

@@ -81,3 +81,29 @@ bool flag_read(const struct named_flag *f, const struct value *given, uint64_t *
     }
     return given->type == VALUE_NIL;
 }
+
+static bool is_set(const struct value *params, const char *name)
+{
+    const struct value *v = value_get(params, name);
+
+    return v != NULL && (v->type == VALUE_STR || value_is_true(params, name));
+}
+
+const char *flags_conflict(struct arena *a, const char *call, const struct value *params)
+{
+    static const struct rule {
+        const char *call, *name, *other;
+        bool needs; /* False: `name` excludes `other`. */
+    } rules[] = {{"node.pause", "remain", "drain", true},
+                 {"node.pause", "retry", "drain", true},
+                 {"node.pause", "avoid", "drain", false},
+                 {"group.online", "best_node", "node", false},
+                 {"group.move", "queue", "ignore_locked", false}};
+
+    for (const struct rule *r = rules; r < rules + sizeof rules / sizeof rules[0]; r++)
+        if (strcmp(r->call, call) == 0 && is_set(params, r->name) &&
+            is_set(params, r->other) != r->needs)
+            return arena_printf(a, "`%s` %s `%s`", r->name, r->needs ? "needs" : "excludes",
+                                r->other);
+    return NULL;
+}

@@ -20,5 +20,7 @@ const struct named_flag *flag_find(const char *call, const char *name);
 const char *flag_words(struct arena *a, const struct named_flag *f, const char *between);
 /* Add what `given` stands for to `*flags`; nil stands for nothing. False if `f` cannot be that. */
 bool flag_read(const struct named_flag *f, const struct value *given, uint64_t *flags);
+/* Get why the named flags in `params`, the body of `call`, do not go together; NULL if they do. */
+const char *flags_conflict(struct arena *a, const char *call, const struct value *params);
 
 #endif
