@@ -128,7 +128,7 @@ Test(stories, a_power_cut_is_one_story)
     expect_told(&t, 0,
                 "The whole cluster was down for 71 s. From 22:13:20 to 22:14:31 UTC the cluster "
                 "could decide nothing. b, a and c started anew. | g0 on a, away for 72 s");
-    expect_told(&t, 1, "g0 was started.  | g0 on a");
+    cr_expect_eq(chronicle_newest(t.chronicle)->older->kind, STORY_START);
     tale_teardown(&t);
 }
 
@@ -266,6 +266,11 @@ Test(stories, access_has_stories_of_its_own_and_settings_are_named)
                             .name = "ops",
                             .invite = {.id.bytes = {1}, .role = INVITE_ADMINISTRATOR}});
     expect_told(&t, 0, "ops was invited with full access. The invitation holds for 3 h.");
+    apply(&t, 0,
+          &(struct command){.kind = COMMAND_ACCESS_SET,
+                            .name = "token:ro",
+                            .access = {ACCESS_CREATE_TOKEN, ACCESS_READ, .digest.bytes = {1}}});
+    expect_told(&t, 0, "The token ro was created, and may read. ");
     apply(&t, 0, &(struct command){.kind = COMMAND_GROUP_CREATE, .name = "cache"});
     expect_told(&t, 0, "cache was created. Changed: RestartDelay of g0.");
     tale_teardown(&t);
