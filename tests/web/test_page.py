@@ -275,8 +275,13 @@ class Tour(Visitor):
 
     def loses_the_majority_the_daemon_and_the_server(self):
         page = self.page
+        self.open_resource("mail", "postfix")
+        page.press("Restart…")
+        page.press("Restart postfix")
+        page.wait_text("Done: mail is Online", within="#outcomes")
         self.cluster.script("kill", "n3")
         self.assert_nothing_runs("There is no majority")
+        page.press("Dismiss", within="#outcomes")
         page.press("mail", within="#places")
         page.wait_text("was Online on n2", within=DIALOG)
         assert "Move…" not in page.text(DIALOG)
@@ -313,7 +318,7 @@ class Tour(Visitor):
         self.page.wait_text(verdict, "not live", within="header")
         assert verdict in self.page.driver.title
         assert self.page.count("#places [data-mark=ok]") == 0
-        assert not re.search(r"(?<!was )Online", self.page.text("#places"))
+        assert not re.search(r"(?<!was )Online", self.page.text("#places, #outcomes"))
 
 
 @pytest.mark.parametrize("look", [DESK, *(pytest.param(look, marks=long)

@@ -4,7 +4,7 @@ import { path, problemOf, request, sleep } from './api.js';
 import { timeOfDay } from './clock.js';
 import { h } from './dom.js';
 import { button, counted, ended, mark } from './parts.js';
-import { shownGroup } from './shown.js';
+import { shown, shownGroup } from './shown.js';
 import { redraw } from './state.js';
 
 /**
@@ -71,13 +71,14 @@ async function progress({ method, params }, { code, index }) {
 }
 
 /**
- * Good news of a group lasts only until the group changes again.
+ * Good news of a group lasts only until the group changes again, or the majority is lost.
  * @type {(outcome: Outcome) => Outcome}
  */
 function current(outcome) {
     const { doneMs } = outcome, now = doneMs && shownGroup(outcome.group);
 
-    if (!now || (now.group.mark !== 'unknown' && (now.group.since_ms ?? 0) <= doneMs))
+    if (!now || (shown().quorum !== false && now.group.mark !== 'unknown' &&
+            (now.group.since_ms ?? 0) <= doneMs))
         return outcome;
     const { word, mark: shape } = now.group;
     return {
