@@ -133,6 +133,25 @@ def test_an_address_has_five_failures_also_at_once_and_despite_a_success(web, ac
     assert log_in(web, "tim").status == 200
 
 
+def test_a_login_that_finds_no_room_is_no_failure(cluster, tmp_path):
+    accounts, held, gate = Accounts(tmp_path), tmp_path / "held", tmp_path / "gate"
+    held.mkdir()
+    (tmp_path / "hold").write_text(f"touch {held}/$$; until test -e {gate}; do sleep 0.05; done\n")
+    rules = tmp_path / "pam.d/common-auth"
+    rules.write_text(f"auth optional pam_exec.so /bin/sh {tmp_path}/hold\n{rules.read_text()}")
+    with web_with(accounts, cluster) as web, concurrent.futures.ThreadPoolExecutor(4) as pool:
+        source = next(SOURCES)
+        try:
+            for _ in range(4):
+                pool.submit(log_in, web, "root", "guess", next(SOURCES))
+            wait_for(lambda: len(list(held.iterdir())) == 4)
+            assert {log_in(web, "root", source=source).status for _ in range(6)} <= {503, 200}
+        finally:
+            gate.touch()
+        pool.shutdown()
+        assert log_in(web, "root", source=source).status == 200
+
+
 def test_the_cookie_is_guarded_and_ends_with_the_logout(web, accounts, cluster):
     answer = log_in(web, "root")
     me = cookie(answer)

@@ -20,6 +20,8 @@
 /* A check of a session waits so long for room. A login does not wait: it would hold a handler. */
 enum { ROOM_MS = 5000 };
 
+const char HELPER_BUSY[] = "too many logins are under way";
+
 struct helper {
     const char *socket;
     char *program; /* NULL: use the socket. */
@@ -148,7 +150,7 @@ const char *helper_ask(struct helper *h, const char *name, const char *password,
     sem_t *room = password != NULL ? &h->logins : &h->checks;
 
     if (sem_clockwait(room, CLOCK_MONOTONIC, &end) != 0)
-        return "too many logins are under way";
+        return HELPER_BUSY;
     snprintf(q.name, sizeof q.name, "%s", name);
     snprintf(q.password, sizeof q.password, "%s", password != NULL ? password : "");
     snprintf(q.host, sizeof q.host, "%s", host);

@@ -10,6 +10,9 @@
  * passwords cannot keep a session from being checked. */
 enum { HELPERS_MAX = 4 };
 
+/* helper_ask() returns this very text if it has not asked, for lack of room. */
+extern const char HELPER_BUSY[];
+
 struct helper;
 
 struct helper *helper_new(const char *socket); /* `socket` is borrowed. */

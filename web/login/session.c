@@ -144,7 +144,9 @@ static void login_by_password(struct exchange *x, const struct value *body)
         refuse_password(x, "", "the name or the password is malformed, or too long");
         return;
     } else if ((why = helper_ask(l->helper, name, password, x->peer, x->arena, &answer)) != NULL) {
-        /* The try counts: a guess that makes PAM slow must not be free. */
+        /* The try counts if PAM has seen it: a guess that makes PAM slow must not be free. */
+        if (why == HELPER_BUSY)
+            throttle_return(l->passwords, x->peer);
         visitor_refuse(v, 503, ERROR_NOT_READY,
                        arena_printf(x->arena, "the password cannot be checked: %s", why));
     } else if (answer.refusal[0] != '\0') {
