@@ -56,7 +56,9 @@ def test_a_daemon_that_is_gone_is_told_and_found_again(cluster, web):
     wait_for(lambda: web.get(STATUS).status == 200)
 
 
-def test_a_change_whose_daemon_dies_is_not_said_to_be_worth_another_try():
+@contextlib.contextmanager
+def web_of_a_dull_daemon():
+    """Its daemon answers each call with an empty map, and breaks off at group.move."""
     def serve(connection):
         calls = msgpack.Unpacker()
         with connection, contextlib.suppress(OSError):
@@ -76,9 +78,25 @@ def test_a_change_whose_daemon_dies_is_not_said_to_be_worth_another_try():
         with socket.create_server(str(web.socket), family=socket.AF_UNIX) as daemon:
             pool.submit(accept)
             try:
-                assert refusal(web.post("/api/v1/groups/db/move")) == (504, 1726)
+                yield web
             finally:
                 daemon.shutdown(socket.SHUT_RDWR)
+
+
+def test_a_change_whose_daemon_dies_is_not_said_to_be_worth_another_try():
+    with web_of_a_dull_daemon() as web:
+        assert refusal(web.post("/api/v1/groups/db/move")) == (504, 1726)
+
+
+def test_a_daemon_too_old_to_tell_of_its_majority_is_not_said_to_lack_one():
+    with web_of_a_dull_daemon() as web:
+        wait_for(lambda: "older than holdfast-web" in web.get("/ready").json["detail"])
+
+
+def test_a_stop_ends_a_stream_of_events_in_order(cluster):
+    with Web(cluster, "n1") as web, web.stream("/api/v1/events") as stream:
+        web.stop()
+        stream.response.read()  # A stream that is cut off raises.
 
 
 def test_a_daemon_that_hangs_is_told_and_found_again(cluster, web):

@@ -6,6 +6,7 @@
 #include "base/error.h"
 #include "base/memory.h"
 #include "base/scan.h"
+#include "web/changes.h"
 #include "web/json.h"
 #include "web/link.h"
 #include "web/rest/request.h"
@@ -18,6 +19,7 @@ enum {
 
 struct follower {
     struct link *link;
+    struct changes *changes; /* Tells when this process is to end. */
     struct client *client;
     uint64_t epoch;
     uint64_t last; /* The number of the last event that the visitor has, if `knows_last`. */
@@ -81,6 +83,7 @@ static bool follower_next(void *state, struct bytes *out)
     if (out->len > 0)
         f->heard_ms = clock_boot_ms();
     bool goes_on = (code == 0 || code == ERROR_TIMEOUT) &&
+                   changes_wait(f->changes, 0, &(struct change){0}) &&
                    (clock_boot_ms() - f->heard_ms < SILENCE_MS || has_majority(f, &a));
     arena_release(&a);
     return goes_on;
@@ -120,7 +123,8 @@ static bool choose_beginning(struct rest *r, struct follower *f, struct value *p
 
 static void follow(struct rest *r)
 {
-    struct follower f = {.link = r->x->web->link, .heard_ms = clock_boot_ms()};
+    struct follower f = {
+        .link = r->x->web->link, .changes = r->x->web->changes, .heard_ms = clock_boot_ms()};
     struct value params = TREE_MAP;
     const struct value *newest;
 
