@@ -48,7 +48,17 @@ BUTTON = """const [label, within] = arguments;
     const all = [...document.querySelectorAll(`:is(${within}) :is(button:enabled, summary)`)];
     const found = all.find(e => says(e) === label) ?? all.find(e => says(e).startsWith(label));
     found?.scrollIntoView({block: 'center'});
+    // If the page shifts under the pointer, the click must not reach what has come in its place.
+    window.aim = found;
+    window.guard ??= event => {
+        if (window.aim?.contains(event.target))
+            window.aim = null;
+        else if (window.aim)
+            event.preventDefault(), event.stopPropagation();
+    };
+    addEventListener('click', window.guard, true);
     return found;"""
+HIT = "const hit = !window.aim; window.aim = null; return hit"
 OVERFLOWING = """return [document.documentElement, ...document.querySelectorAll(
         'dialog, dialog .body, .card:not(.node)')]
     .filter(e => e.scrollWidth > e.clientWidth + 1).map(e => e.outerHTML.slice(0, 200))"""
@@ -135,7 +145,7 @@ class Browser:
         def clicked():
             try:
                 found = self.run(BUTTON, label, within)
-                return found is not None and found.click() is None
+                return found is not None and found.click() is None and self.run(HIT)
             except PASSING:
                 return False
         self.wait(clicked, f"the button {label!r} in {within}")

@@ -151,6 +151,7 @@ class Tour(Visitor):
         page.wait_text("The log of redis on n1", "--follow --node n1", within=DIALOG)
         self.close_dialogs()
         self.client.change("group.offline", name="cache")
+        self.see("cache", "n2", "off")
 
     def shows_html_as_text_and_cancels(self):
         page = self.page

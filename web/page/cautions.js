@@ -4,7 +4,7 @@ import { h } from './dom.js';
 import { counted, note } from './parts.js';
 import { state } from './state.js';
 import { longestStop } from './types.js';
-import { askWhy, askWhyWithTypes } from './why.js';
+import { askWhyWithTypes } from './why.js';
 
 /** @typedef {import('./dom.js').View} View */
 
@@ -36,11 +36,9 @@ function reserveView(nodes, up) {
 
 /** @type {(name: string) => Promise<View>} */
 async function evictCaution(name) {
-    const { node } = await askWhy('node', name);
-    const { nodes, nodes_up: up } = state.overview?.counts ?? {};
+    const others = (state.overview?.nodes ?? []).filter(node => node.name !== name);
 
-    return nodes && nodes > 1 && up &&
-        reserveView(nodes - 1, node?.state === 'Down' ? up : up - 1);
+    return others.length > 0 && reserveView(others.length, others.filter(n => !n.down).length);
 }
 
 /** @type {(name: string) => Promise<View>} */
