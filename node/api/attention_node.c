@@ -186,9 +186,9 @@ static void find_health(const struct finder *f, const struct member_facts *m, co
 {
     bool is_down = n->state == NODE_DOWN;
     bool is_vacant = is_down && n->disk[0] == '\0';
-    /* A node that has tried to come back, and could not, is no longer off as planned. */
-    bool is_planned =
-        standing_is_off_as_planned(n) && m->trouble == NULL && m->refused == NULL && !m->deviant;
+    /* The state alone chooses among these three kinds. Not every node hears of a failed start, and
+     * each would end the alerts of the others for ever. */
+    bool is_planned = standing_is_off_as_planned(n);
 
     if (is_vacant)
         find_vacant(f, m, n);
@@ -198,20 +198,10 @@ static void find_health(const struct finder *f, const struct member_facts *m, co
         find_down(f, m, n);
     if (m->trouble == NULL)
         find_disk(f, m, n);
-    else if (!is_down || is_vacant)
+    else if (!is_down || is_vacant || is_planned)
         add(f, ATTENTION_NODE_TROUBLE, m, arena_printf(f->a, ": %s", m->trouble));
     if (m->aio != NULL)
         add(f, ATTENTION_NODE_AIO, m, arena_printf(f->a, ": %s", m->aio));
-}
-
-bool attention_node_owns_groups(const struct finder *f, const struct node *n)
-{
-    const struct group *g = NULL;
-
-    while ((g = cluster_next_group(f->facts->cluster, g)) != NULL)
-        if (g->owner == n->id)
-            return true;
-    return false;
 }
 
 /* Name the groups that a failed drain has left on `n`, each with its reason. */
@@ -242,11 +232,12 @@ static void find_pause(const struct finder *f, const struct member_facts *m, con
         if (!n->leaving)
             item->advice = arena_printf(f->a, "`holdfast node resume %s` ends that", n->name);
     } else if (n->state == NODE_PAUSED) {
+        bool is_idle = standing_runs_nothing(f->facts->cluster, n);
+
         item = add(f, ATTENTION_NODE_PAUSED, m, " is paused, and takes no groups");
-        item->detail = attention_node_owns_groups(f, n)
-                           ? "It keeps what it runs, and is given no groups"
-                           : "It runs nothing, and is given no groups";
-        if (n->drain == DRAIN_COMPLETED)
+        item->detail = is_idle ? "It runs nothing, and is given no groups"
+                               : "It keeps what it runs, and is given no groups";
+        if (n->drain == DRAIN_COMPLETED && is_idle)
             item->title = arena_printf(f->a, "%s is drained", n->name);
         item->since_ms = n->since_ms;
         item->advice = arena_printf(f->a, "`holdfast node resume %s`", n->name);

@@ -35,7 +35,6 @@ void attention_complete(const struct finder *f, struct attention_item *item);
 
 /* Return whether the cluster would go on after the loss of one more voter. */
 bool attention_has_reserve(const struct finder *f);
-bool attention_node_owns_groups(const struct finder *f, const struct node *n);
 
 void attention_of_cluster(const struct finder *f);
 void attention_of_nodes(const struct finder *f);

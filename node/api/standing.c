@@ -111,7 +111,15 @@ bool standing_is_off_as_planned(const struct node *n)
            n->disk[0] != '\0';
 }
 
-struct standing standing_of_node(const struct node *n)
+bool standing_runs_nothing(const struct cluster *c, const struct node *n)
+{
+    for (const struct group *g = NULL; (g = cluster_next_group(c, g)) != NULL;)
+        if (g->owner == n->id && g->state != GROUP_OFFLINE)
+            return false;
+    return true;
+}
+
+struct standing standing_of_node(const struct cluster *c, const struct node *n)
 {
     if (n->fencing.state == FENCING_UNDER_WAY)
         return (struct standing){SIGN_CRITICAL, "being fenced"};
@@ -129,7 +137,7 @@ struct standing standing_of_node(const struct node *n)
         return (struct standing){SIGN_WARNING, "in quarantine"};
     if (n->log != LOG_CURRENT || n->disk_low)
         return (struct standing){SIGN_WARNING, "disk full or slow"};
-    if (n->state == NODE_PAUSED && n->drain == DRAIN_COMPLETED)
+    if (n->state == NODE_PAUSED && n->drain == DRAIN_COMPLETED && standing_runs_nothing(c, n))
         return (struct standing){SIGN_OFF, "drained: runs nothing"};
     if (n->state == NODE_PAUSED)
         return (struct standing){n->drain == DRAIN_FAILED ? SIGN_WARNING : SIGN_OFF, "Paused"};

@@ -52,7 +52,7 @@ static struct standing standing_of_member(const struct overview *o, const struct
     bool tls;
 
     if (o->facts.quorum)
-        return card->node != NULL ? standing_of_node(card->node)
+        return card->node != NULL ? standing_of_node(v->cluster, card->node)
                                   : (struct standing){SIGN_WARNING, "has never been up"};
     if (v->peers == NULL)
         return (struct standing){SIGN_WARNING, "not known"};

@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "node/api/standing.h"
 #include "tests/node/attention_stage.h"
 
 static struct care t;
@@ -190,6 +191,28 @@ Test(attention, a_drain_ends_in_a_pause_or_fails)
     expect_advice("drain-failed:1", "node a could not be drained", "`holdfast why a`");
 }
 
+Test(attention, a_drained_node_to_which_a_group_has_returned_is_only_paused)
+{
+    care_group(&t, "g", NULL, 0);
+    care_apply(
+        &t, &(struct command){
+                .kind = COMMAND_NODE_PAUSE,
+                .name = "a",
+                .pause = {.drain = true, .flags = NODE_PAUSE_REMAIN_ON_PAUSED_NODE_ON_MOVE_ERROR}});
+    care_report(&t, "g", REPORT_OFFLINE, NULL);
+    care_node_lost(&t, A);
+    care_node_up(&t, A);
+    care_apply(&t, &(struct command){.kind = COMMAND_NODE_PAUSE, .name = "a", .pause.drain = true});
+    cr_expect_str_eq(standing_of_node(t.cluster, care_node(&t, A)).word, "drained: runs nothing");
+    care_report(&t, "g", REPORT_FAILED, NULL);
+    care_report(&t, "g", REPORT_ONLINE, NULL);
+    const struct group *g = cluster_group_by_name(t.cluster, "g");
+    cr_assert(g->owner == A && g->state == GROUP_ONLINE);
+    cr_assert_eq(care_node(&t, A)->drain, DRAIN_COMPLETED);
+    cr_expect_str_eq(standing_of_node(t.cluster, care_node(&t, A)).word, "Paused");
+    cr_expect_str_eq(care_find(&t, "node-paused:1")->title, "a is paused");
+}
+
 static void stop_in_order(uint32_t id)
 {
     uint64_t incarnation = care_node(&t, id)->incarnation;
@@ -220,6 +243,18 @@ Test(attention, planned_maintenance_is_a_warning_only_without_a_reserve)
     care_node_up(&t, A);
     cr_expect_str_eq(care_find(&t, "node-paused:1")->detail,
                      "It runs nothing, and is given no groups.");
+}
+
+Test(attention, a_node_that_is_off_keeps_its_key_whatever_is_heard_of_it)
+{
+    begin_anew(5, LEVEL_MAX);
+    care_apply(&t, &(struct command){.kind = COMMAND_NODE_PAUSE, .name = "a", .pause.drain = true});
+    stop_in_order(A);
+    t.members[0].trouble = "/data is full";
+    care_expect_keys(&t, "node-trouble:1 node-off:1");
+    t.members[0].trouble = NULL;
+    t.members[0].refused = "it is a copy";
+    care_expect_keys(&t, "node-refused:1 node-off:1");
 }
 
 Test(attention, a_stop_without_a_pause_and_the_loss_of_a_drained_node_are_not_planned)
