@@ -127,6 +127,7 @@ struct attention_item {
     const char *detail; /* A sentence to stand below the title, in the place of `text`. */
     const char *does;   /* What Holdfast does about it; NULL: nothing. */
     const char *advice; /* What the operator can do; NULL: `text` has it, or nothing is needed. */
+    const char *resource; /* The resource whose log tells the cause; NULL: none, or several. */
     struct attention_action actions[ATTENTION_NAMES_MAX]; /* The first one is the main one. */
     unsigned action_count;
 };

@@ -73,6 +73,7 @@ static void describe_obstacle(const struct finder *f, const struct fold *fold,
                                 "read `holdfast resource logs %s` and mend the cause on %s, which "
                                 "keeps trying; if nothing helps, reboot %s",
                                 r->name, owner, owner);
+    item->resource = is_one(fold) ? r->name : NULL;
 }
 
 static bool is_ending(const struct finder *f, struct finding *found)
@@ -181,6 +182,7 @@ static void describe_failed(const struct finder *f, const struct fold *fold,
             : arena_printf(f->a, "%s have been Failed for up to %s", subject(f, fold), time);
     item->detail = with_names(f, fold, failure_in_words(f, g));
     item->does = plan_after_failure(f, g);
+    item->resource = is_one(fold) ? view_failed_resource(g)->name : NULL;
     item->advice = ask_why(f, fold);
 }
 
@@ -257,6 +259,7 @@ static void describe_failing(const struct finder *f, const struct fold *fold,
                               "after %s without a failure",
                               text_duration(f->a, STREAK_QUIET_MS));
     item->advice = arena_printf(f->a, "read `holdfast resource logs %s`", r->name);
+    item->resource = is_one(fold) ? r->name : NULL;
 }
 
 static bool is_incomplete(const struct finder *f, struct finding *found)

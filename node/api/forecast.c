@@ -4,12 +4,14 @@
 
 #include "base/memory.h"
 #include "groupmgr/rehearse.h"
+#include "node/api/views_private.h"
 
 /* A group that ran, was starting or had failed before the loss. */
 struct suspect {
     uint64_t id;
     bool on_node; /* The lost node owned it. */
     bool failed;
+    bool given_up; /* It has failed, and no restart or failover is under way. */
     bool preempted;
     enum cause wait;
     uint64_t wait_ms;
@@ -54,7 +56,7 @@ bool forecast_is_needed(const struct cluster *c, const struct node *n)
     return false;
 }
 
-static struct suspects suspects_list(const struct cluster *c, uint32_t node)
+static struct suspects suspects_list(struct cluster *c, uint32_t node)
 {
     struct suspects s = {0};
     const struct group *g;
@@ -65,8 +67,12 @@ static struct suspects suspects_list(const struct cluster *c, uint32_t node)
     s.all = xcalloc(count + 1, sizeof *s.all);
     for (g = cluster_next_group(c, NULL); g != NULL; g = cluster_next_group(c, g))
         if (is_suspect(g))
-            s.all[s.count++] = (struct suspect){
-                .id = g->id, .on_node = g->owner == node, .failed = g->state == GROUP_FAILED};
+            s.all[s.count++] =
+                (struct suspect){.id = g->id,
+                                 .on_node = g->owner == node,
+                                 .failed = g->state == GROUP_FAILED,
+                                 .given_up = g->state == GROUP_FAILED &&
+                                             !view_group_recovers(&(struct view){.cluster = c}, g)};
     return s;
 }
 
@@ -134,6 +140,10 @@ static void judge(const struct cluster *c, const struct suspect *s, struct arena
     }
     if (s->failed && !moves)
         return;
+    if (s->given_up) {
+        add_fate(&f->fates[FATE_RETRIED], a, fated);
+        return;
+    }
     if (s->wait_ms > 0)
         add_fate(&f->fates[FATE_WAITS], a, fated);
     if (moves) {

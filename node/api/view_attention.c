@@ -120,7 +120,7 @@ void view_attention_item(const struct attention_item *item, struct sink *s)
     unsigned count = item->names.count;
     unsigned named = count < ATTENTION_NAMES_MAX ? count : ATTENTION_NAMES_MAX;
 
-    sink_map(s, 14);
+    sink_map(s, 15);
     sink_kv_str(s, "key", item->key);
     sink_kv_str(s, "kind", kind->name);
     sink_kv_str(s, "severity", severity_name(item->severity));
@@ -136,6 +136,7 @@ void view_attention_item(const struct attention_item *item, struct sink *s)
     sink_kv_str(s, "detail", item->detail);
     sink_kv_str(s, "does", item->does);
     sink_kv_str(s, "advice", item->advice);
+    sink_kv_str(s, "resource", item->resource);
     sink_kv_array(s, "actions", item->action_count);
     for (unsigned i = 0; i < item->action_count; i++)
         view_action(&item->actions[i], s);

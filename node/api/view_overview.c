@@ -6,6 +6,7 @@
 #include "consensus/consensus.h"
 #include "node/api/attention.h"
 #include "node/api/standing.h"
+#include "node/api/streaks.h"
 #include "node/api/views_private.h"
 #include "node/config.h"
 #include "node/peers.h"
@@ -40,7 +41,7 @@ struct overview {
     unsigned card_count, nodes_up;
     struct tile *tiles;   /* Owned; by card, then by name. */
     unsigned *first_tile; /* For each card and for the unplaced; then the number of tiles. */
-    unsigned tile_count, signs[SIGN_COUNT], failed;
+    unsigned tile_count, signs[SIGN_COUNT], failed, failing;
     struct arena arena;
 };
 
@@ -140,11 +141,17 @@ static void choose_details(struct overview *o)
 static void gather_tiles(struct overview *o)
 {
     struct tile *found = xmalloc(GROUPS_MAX * sizeof *found);
+    const struct streaks streaks = streaks_find(o->view->cluster, &o->arena);
     const struct group *g = NULL;
 
     while ((g = cluster_next_group(o->view->cluster, g)) != NULL) {
         struct standing standing = standing_of_group(o->view, g, o->facts.quorum, &o->arena);
+        struct streak streak;
 
+        if (standing.sign == SIGN_OK && streak_of_group(&streaks, g, o->facts.now_ms, &streak)) {
+            standing = (struct standing){SIGN_WARNING, "keeps failing"};
+            o->failing++;
+        }
         found[o->tile_count++] = (struct tile){g, standing, card_of(o, g), false};
         o->signs[standing.sign]++;
         o->failed += standing.sign == SIGN_CRITICAL && g->state == GROUP_FAILED;
@@ -164,7 +171,8 @@ static struct standing of_groups(struct overview *o, enum sign sign, unsigned co
 }
 
 /* The marks of groups tell more than their items: a group that is being restarted has an item, too.
- * But a group that keeps failing looks well most of the time. */
+ * But the mark of a group that keeps failing changes with each restart, and the verdict must not.
+ */
 static bool is_told_by_marks(enum attention_kind kind)
 {
     return attention_kind_info(kind)->object == OBJECT_GROUP && kind != ATTENTION_GROUP_FAILING;
@@ -195,7 +203,7 @@ static struct standing worst_matter(struct overview *o)
         return of_groups(o, SIGN_CRITICAL, o->failed, "has failed", "have failed");
     if ((item = worst_item(o, SEVERITY_CRITICAL)) != NULL)
         return (struct standing){SIGN_CRITICAL, item->title};
-    if (signs[SIGN_WARNING] > 0)
+    if (signs[SIGN_WARNING] > o->failing)
         return of_groups(o, SIGN_WARNING, signs[SIGN_WARNING], "is not as wanted",
                          "are not as wanted");
     if ((item = worst_item(o, SEVERITY_WARNING)) != NULL)

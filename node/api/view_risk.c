@@ -158,6 +158,9 @@ static const char *forecast_text(struct arena *a, const struct forecast *f)
     if (fates[FATE_UNSTARTED].count > 0)
         clauses[count++] = clause(a, &fates[FATE_UNSTARTED], "stays offline (Priority 0)",
                                   "stay offline (Priority 0)");
+    if (fates[FATE_RETRIED].count > 0)
+        clauses[count++] = clause(a, &fates[FATE_RETRIED], "(Failed) is tried elsewhere",
+                                  "(Failed) are tried elsewhere");
     for (unsigned i = 0; i < count; i++)
         text = arena_printf(a, "%s%s%s", text, i > 0 ? "; " : "", clauses[i]);
     return count > 0 ? text : "no group is affected";
@@ -212,6 +215,7 @@ static void write_fated(enum fate fate, const struct fated *f, struct sink *s)
         [FATE_PREEMPTED] = {"preempted", "preempted_count"},
         [FATE_WAITS] = {"waits", "wait_count"},
         [FATE_MOVES] = {"moves", "move_count"},
+        [FATE_RETRIED] = {"retried", "retried_count"},
     };
     unsigned named = f->count < FORECAST_NAMES_MAX ? f->count : FORECAST_NAMES_MAX;
 

@@ -82,6 +82,16 @@ def test_a_failure_is_red_until_its_action_has_mended_it():
         with pytest.raises(Refused, match="keeps no story"):
             client.ask("stories.get", id=1 << 40)
 
+        make_group(client, "loop", "n1", resources=2, RestartThreshold=9, RestartDelay=0)
+        for count in range(3):
+            client.wait_group("loop", "Online")
+            client.change("resource.fail", name="loop-0")
+            wait_for(lambda n=count: client.ask("resource.get", name="loop-0")["restarts"] > n)
+        seen = overview_when(client, lambda seen: groups_of(seen)["loop"][1] != "busy")
+        assert groups_of(seen)["loop"] == ("n1", "warning", "keeps failing")
+        assert seen["verdict"] == {"mark": "warning", "text": "loop keeps failing"}
+        assert seen["attention"][0]["resource"] == "loop-0"
+
 
 def test_a_large_failover_keeps_its_beginning_and_no_majority_shows_nothing_as_running():
     names = {f"g{i}" for i in range(100)}

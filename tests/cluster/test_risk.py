@@ -42,9 +42,14 @@ def test_the_loss_of_a_node_does_what_was_foretold(c):
         c.cli("n1", "resource", "owners", "pinned-r", "set", "n3")
         start(c, "resting", "n3")
         c.cli("n1", "group", "offline", "resting", "--wait")
+        start(c, "broken", "n3", resource=["RestartAction=0"])
+        c.cli("n1", "resource", "fail", "broken-r")
+        client.wait_group("broken", "Failed")
 
         answer, nodes = risk(client)
         n3 = nodes["n3"]
+        assert n3["retried"] == ["broken"]
+        assert n3["text"].endswith("; broken (Failed) is tried elsewhere")
         assert (n3["mark"], n3["stops_all"], n3["fencing"]) == ("warning", False, None)
         assert (n3["stranded"], n3["preempted"], n3["unstarted"]) == (
             ["pinned"], ["batch"], ["manual"])

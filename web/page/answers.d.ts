@@ -40,6 +40,7 @@ interface Item {
     text?: string;
     does?: string;
     advice?: string;
+    resource?: string;
     actions?: Call[];
 }
 
@@ -228,4 +229,5 @@ interface RehearsedGroup {
     may_still_run?: boolean;
     wait?: string;
     stays?: string;
+    anyway?: boolean;
 }

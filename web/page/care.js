@@ -1,6 +1,5 @@
 // The second question: what needs care, and what do I do?
 import { actionOf, isOffered } from './actions.js';
-import { problemOf } from './api.js';
 import { ago, lasting } from './clock.js';
 import { h } from './dom.js';
 import { logButton } from './logs.js';
@@ -9,8 +8,6 @@ import { knownPeers, otherPages } from './peers.js';
 import { actionButton } from './preview.js';
 import { redraw, state } from './state.js';
 import { SHOW } from './subject.js';
-import { askWhy } from './why.js';
-import { tellingResource } from './why_group.js';
 
 /** @typedef {import('./dom.js').View} View */
 
@@ -21,11 +18,6 @@ let unfolded = false;
 
 /** @type {(item: Item) => Mark} */
 const markOf = item => severityMark(item.severity);
-
-/** @type {(group: string) => Promise<string>} */
-const resourceToRead = group =>
-    askWhy('group', group).then(answer => tellingResource(answer.group) ?? group,
-        error => problemOf(error) && group);
 
 /** @type {(item: Item) => View} */
 function buttons(item) {
@@ -40,8 +32,7 @@ function buttons(item) {
     return [
         calls.map((call, i) => actionButton(call.label ?? actionOf(call).says(call.params), call,
             main && i === 0 ? 'main' : 'link')),
-        item.kind === 'group-failed' && names.length === 1 &&
-        logButton('Its log', () => resourceToRead(names[0]), 'link'),
+        item.resource && logButton(item.resource, 'link'),
         show && names.map(name => button(names.length > 1 ? `Why ${name}?` : 'Why?',
             () => show(name), 'link', { key: name })),
     ];
@@ -59,7 +50,8 @@ function peersView() {
 function itemView(item) {
     const { title, text, does } = item;
     // A bare command says no more than the buttons beside it.
-    const advice = !(item.actions?.length && /^`[^`]*`$/.test(item.advice ?? '')) && item.advice;
+    const hasButton = item.actions?.length || (item.resource && logButton(item.resource));
+    const advice = !(hasButton && /^(read )?`[^`]*`$/.test(item.advice ?? '')) && item.advice;
 
     return h('li.card.item', { 'key': item.key, 'data-mark': markOf(item) }, mark(markOf(item)),
         h('div.words', {}, h('h3', {}, title ?? text, h('span.quiet', {}, lasting(item.since_ms))),

@@ -70,10 +70,6 @@ function showLog(name, node) {
     stayAtEnd(closed);
 }
 
-/**
- * A button that opens the log of a resource; `which` may have to ask for its name.
- * @type {(label: string, which: () => string|Promise<string>, look?: string) => View}
- */
-export const logButton = (label, which, look) => hasRole('operate') && state.atMs === null &&
-    button(label, async () => showLog(await which()),
-        look, { key: 'log' });
+/** @type {(resource: string, look?: string) => View} */
+export const logButton = (resource, look) => hasRole('operate') && state.atMs === null &&
+    button('Its log', () => showLog(resource), look, { key: 'log' });

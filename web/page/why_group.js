@@ -15,9 +15,9 @@ import {
     stateText,
 } from './parts.js';
 import { actionButton } from './preview.js';
-import { shownGroup } from './shown.js';
+import { shown, shownGroup } from './shown.js';
 import { typeName } from './types.js';
-import { askedView, askWhyWithTypes, isOld, oldNote, stateWord } from './why.js';
+import { askedView, askWhyWithTypes, isOld, itemNotes, oldNote, stateWord } from './why.js';
 import { failureView, resourceMark, showResource } from './why_resource.js';
 
 /** @typedef {import('./dom.js').View} View */
@@ -76,6 +76,7 @@ function body(answer) {
         h('p', {}, stateWord(answer, state), owner && ` on ${owner}`,
             !old && lasting(group.since_ms),
             group.persistent && `; wanted ${group.persistent}`, '.'),
+        !old && itemNotes(shown(), item => item.kind === 'group-failing', group.name),
         !old && [resources.map(failureView), nextView(group)],
         !explained && because(`It is ${stateText(state)}`, group.why),
         !old && answer.stays && note('notice', `It cannot leave ${owner}: ${ended(answer.stays)}`),
@@ -89,12 +90,13 @@ function body(answer) {
 }
 
 /**
- * Returns the resource whose log tells most of a group: one that has failed, or else the last to
- * start, which is usually the service itself.
- * @type {(group?: Group) => string|undefined}
+ * Returns the resource whose log tells most of a group: one that fails, or else the last to start,
+ * which is usually the service itself.
+ * @type {(group: Group) => string|undefined}
  */
-export const tellingResource = group =>
-    (group?.resources?.find(({ state }) => state === 'Failed') ?? group?.resources?.at(-1))?.name;
+const tellingResource = ({ name, resources }) =>
+    shown().attention?.find(item => item.resource && item.names?.includes(name))?.resource ??
+    (resources?.find(({ state }) => state === 'Failed') ?? resources?.at(-1))?.name;
 
 /** @type {(group: Group) => View} */
 function buttons(group) {
@@ -108,7 +110,7 @@ function buttons(group) {
         (state !== 'Offline' || persistent === 'Online') &&
         actionButton('Stop', { method: 'group.offline', params }),
         operation && actionButton('Cancel its operation', { method: 'group.cancel', params }),
-        resource && logButton('Its log', () => resource),
+        resource && logButton(resource),
     ];
 }
 

@@ -89,7 +89,7 @@ function buttons(resource) {
         state !== 'Offline' && actionButton('Stop', { method: 'resource.offline', params }),
         actionButton(maintenance ? 'End maintenance' :
             'Maintenance', { method: 'resource.maintenance', params: { name, on: !maintenance } }),
-        logButton('Its log', () => name),
+        logButton(name),
     ];
 }
 
