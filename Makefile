@@ -45,7 +45,7 @@ GROUPMGR  := $(call objects,$(call sources,groupmgr))
 CONSENSUS := $(call objects,$(call sources,consensus))
 # The descriptions of the types are plain data, which every program may link.
 TYPES_DATA := resources/types/types.c resources/types/properties.c resources/types/encoding.c \
-    $(wildcard resources/types/*/type.c)
+    $(wildcard resources/types/*/type.c) resources/types/address/given.c
 # A type's folder without a driver.c holds a handler that is a part of the monitor.
 HANDLERS  := $(filter-out $(patsubst %driver.c,%,$(wildcard resources/types/*/driver.c)),$(wildcard resources/types/*/))
 HANDLERS  := $(wildcard $(addsuffix *.c,$(HANDLERS)))
@@ -79,7 +79,7 @@ DRIVER_NAMES := $(patsubst resources/types/%/driver.c,%,$(wildcard resources/typ
 DRIVERS      := $(addprefix $(BUILD)/drivers/,$(DRIVER_NAMES))
 DRIVER_KIT   := $(call objects,$(wildcard resources/driver/*.c resources/run/hold*.c) $(TYPES_DATA) \
     $(addprefix resources/run/,cgroup.c cgroup_limits.c credentials.c exec_user.c netlink.c realtime.c secrets.c self.c tree.c) net/msgpack.c net/msgpack_scan.c)
-driver_own   = $(call objects,$(filter-out %/type.c,$(wildcard resources/types/$(1)/*.c)))
+driver_own   = $(call objects,$(filter-out $(TYPES_DATA),$(wildcard resources/types/$(1)/*.c)))
 driver_flags = $(if $(wildcard resources/types/$(1)/libs),$(shell pkg-config $(2) $(file <resources/types/$(1)/libs)))
 
 PROGRAMS := $(BUILD)/holdfastd $(BUILD)/holdfast-monitor $(BUILD)/holdfast $(BUILD)/libclusapi.so $(DRIVERS)

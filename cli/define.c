@@ -47,10 +47,9 @@ static void on_refusal(struct remote *r, const char *about, uint32_t code, const
     c->status = code == ERROR_TIMEOUT ? CLI_TIMED_OUT : CLI_FAILED;
 }
 
-static void on_warning(struct remote *r, const char *about, const char *text)
+static void on_warning(struct remote *r, const char *line)
 {
     const struct connection *c = r->data;
-    const char *line = arena_printf(r->arena, "%s: %s", about, text);
 
     fprintf(c->cli->io->err, "! %s\n", text_clean(r->arena, line, strlen(line)));
 }
@@ -158,7 +157,7 @@ int run_plan(struct cli *cli)
         fprintf(cli->io->out, "to apply it only if nothing has changed: --index %" PRIu64 "\n",
                 p.index);
     if (!cli_has(cli, OPTION_JSON))
-        plan_print_unmet(cli, &p);
+        plan_print_warnings(cli, &p);
     return p.plan.difference_count > 0 ? CLI_DIFFERS : CLI_DONE;
 }
 
@@ -207,7 +206,7 @@ int run_apply(struct cli *cli)
     int status = make_plan(&c, &p);
     if (status == CLI_DONE && !json) {
         plan_print(cli, &p);
-        plan_print_unmet(cli, &p);
+        plan_print_warnings(cli, &p);
         status = p.plan.step_count > 0 ? confirm(cli) : CLI_DONE;
     }
     if (status == CLI_DONE)

@@ -59,6 +59,8 @@ static const char *place_text(struct arena *a, const struct value *effect, const
 {
     if (tree_text_at(effect, state)[0] == '\0')
         return NULL;
+    if (tree_text_at(effect, owner)[0] == '\0')
+        return text_field(a, effect, state);
     return arena_printf(a, "%s on %s", text_field(a, effect, state), text_field(a, effect, owner));
 }
 
@@ -88,11 +90,14 @@ static void print_effects(struct cli *cli, const struct value *effects)
     table_release(&t);
 }
 
-void plan_print_unmet(struct cli *cli, const struct planned *p)
+void plan_print_warnings(struct cli *cli, const struct planned *p)
 {
     struct value unmet = planned_unmet(&cli->arena, p);
 
     fflush(cli->io->out);
+    for (uint32_t i = 0; i < p->warnings.len; i++)
+        fprintf(cli->io->err, "! %s\n",
+                text_clean(&cli->arena, p->warnings.items[i].str, p->warnings.items[i].len));
     for (uint32_t i = 0; i < unmet.len; i++)
         fprintf(cli->io->err, "! %s\n", text_field(&cli->arena, &unmet.items[i], "text"));
 }

@@ -7,7 +7,8 @@
 
 /* Prints nothing if there is no difference. */
 void plan_print(struct cli *cli, const struct planned *p);
-/* Warn of each resource that the steps leave short of the definition, on standard error. */
-void plan_print_unmet(struct cli *cli, const struct planned *p);
+/* Print the plan's warnings, and each resource that the steps leave short of the definition, on
+ * standard error. */
+void plan_print_warnings(struct cli *cli, const struct planned *p);
 
 #endif

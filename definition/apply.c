@@ -107,7 +107,7 @@ static bool take_step(struct remote *r, struct planned *p, const struct step *st
     if (ok)
         conditions_follow(p, step, value_number(answer, "index"));
     if (ok && value_get(answer, "warning") != NULL)
-        r->warn(r, call.about, tree_text_at(answer, "warning"));
+        warnings_take(r, p, call.about, tree_text_at(answer, "warning"));
     arena_release(&a);
     return ok;
 }
@@ -129,8 +129,39 @@ static const char *why_remedy(struct arena *a, const char *name)
     return arena_printf(a, "holdfast why %s", shell_word(name).text);
 }
 
-/* Fail unless the object that `step` has started or stopped is so now, or is deleted. */
-static bool check_outcome(struct remote *r, const struct step *step)
+/* The objects that are not as the definition says in the end. */
+struct misses {
+    struct value groups;                /* A map of their groups, in the order of the findings. */
+    const char *about, *cause, *remedy; /* Of the first object. */
+};
+
+static void miss(struct remote *r, struct misses *m, const char *group, const char *about,
+                 const char *state, const char *wanted, const char *remedy)
+{
+    if (m->groups.len == 0) {
+        m->about = arena_printf(r->arena, "%s", about);
+        m->cause = arena_printf(r->arena, "all is set, but it is %s and not %s", state, wanted);
+        m->remedy = arena_printf(r->arena, "%s", remedy);
+    }
+    if (tree_find(&m->groups, group).type == VALUE_NIL)
+        tree_put(r->arena, &m->groups, group, tree_bool(true));
+}
+
+static void tell_misses(struct remote *r, const struct misses *m)
+{
+    struct bytes cause = BYTES_INIT;
+
+    bytes_printf(&cause, "%s", m->cause);
+    for (uint32_t i = 1; i < m->groups.len; i++)
+        bytes_printf(&cause, "%s%s", i > 1 ? ", " : "; other groups that are not as defined: ",
+                     m->groups.pairs[i].key.str);
+    r->refuse(r, m->about, ERROR_INVALID_STATE,
+              arena_strndup(r->arena, (const char *)cause.data, cause.len), m->remedy);
+    bytes_release(&cause);
+}
+
+/* Note a miss unless the object that `step` has started or stopped is so now. */
+static bool check_outcome(struct remote *r, const struct step *step, struct misses *m)
 {
     const char *about = planned_object(r->arena, step->noun, step->name);
     const char *wanted = step_is_start(step) ? "Online" : "Offline";
@@ -141,13 +172,9 @@ static bool check_outcome(struct remote *r, const struct step *step)
     /* A group without resources is always Offline. */
     const struct value *resources = ok ? value_get(object, "resources") : NULL;
     if (ok && !value_is_str(value_get(object, "state"), wanted) &&
-        (resources == NULL || resources->len > 0)) {
-        r->refuse(r, about, ERROR_INVALID_STATE,
-                  arena_printf(&a, "all is set, but it is %s and not %s",
-                               tree_text_at(object, "state"), wanted),
-                  why_remedy(&a, step->name));
-        ok = false;
-    }
+        (resources == NULL || resources->len > 0))
+        miss(r, m, step->group, about, tree_text_at(object, "state"), wanted,
+             why_remedy(&a, step->name));
     arena_release(&a);
     return ok;
 }
@@ -179,8 +206,10 @@ static const struct goal *find_unmet(const struct goal goals[], unsigned count,
     return NULL;
 }
 
-/* Fail unless the `count` goals of one group are met, once no restart or failover is to come. */
-static bool await_goals(struct remote *r, const struct goal goals[], unsigned count)
+/* Note a miss unless the `count` goals of one group are met, once no restart or failover is to
+ * come. */
+static bool await_goals(struct remote *r, const struct goal goals[], unsigned count,
+                        struct misses *m)
 {
     bool ok = true, waits = true;
 
@@ -191,19 +220,18 @@ static bool await_goals(struct remote *r, const struct goal goals[], unsigned co
 
         ok = remote_get(r, "group", goals->group, &a, &group);
         const struct goal *unmet = ok ? find_unmet(goals, count, group, &state) : NULL;
-        waits = unmet != NULL && (value_is_true(group, "recovers") || strstr(state, "Pending"));
+        waits = unmet != NULL && tree_find(&m->groups, goals->group).type == VALUE_NIL &&
+                (value_is_true(group, "recovers") || strstr(state, "Pending"));
         if (waits) {
             ok = pause_for(r, goals->group, "it is still on its way", why_remedy(&a, goals->group),
                            &pause_ms);
         } else if (unmet != NULL) {
-            r->refuse(r, planned_object(&a, "resource", unmet->name), ERROR_INVALID_STATE,
-                      arena_printf(&a, "all is set, but it is %s and not %s", state,
-                                   unmet->is_online ? "Online" : "Offline"),
-                      unmet->shortfall == SHORTFALL_NOT_STARTED ||
-                              unmet->shortfall == SHORTFALL_NOT_STOPPED
-                          ? shortfall_remedy(&a, unmet)
-                          : why_remedy(&a, unmet->name));
-            ok = false;
+            bool is_left = unmet->shortfall == SHORTFALL_NOT_STARTED ||
+                           unmet->shortfall == SHORTFALL_NOT_STOPPED;
+
+            miss(r, m, unmet->group, planned_object(&a, "resource", unmet->name), state,
+                 unmet->is_online ? "Online" : "Offline",
+                 is_left ? shortfall_remedy(&a, unmet) : why_remedy(&a, unmet->name));
         }
         arena_release(&a);
     }
@@ -226,20 +254,23 @@ bool planned_await(struct remote *r, const struct planned *p)
 {
     const struct plan *plan = &p->plan;
     struct value groups = groups_to_await(r->arena, plan);
+    struct misses misses = {.groups = TREE_MAP};
     bool ok = await_rest(r, &groups);
 
     for (unsigned i = 0; ok && i < plan->step_count; i++) {
         const struct step *step = &plan->steps[i];
 
         if (step_is_start(step) || (step_is_stop(step) && !is_deleted(plan, step)))
-            ok = check_outcome(r, step);
+            ok = check_outcome(r, step, &misses);
     }
     for (unsigned first = 0, next = 0; ok && first < plan->goal_count; first = next) {
         while (next < plan->goal_count && plan->goals[next].group == plan->goals[first].group)
             next++;
-        ok = await_goals(r, &plan->goals[first], next - first);
+        ok = await_goals(r, &plan->goals[first], next - first, &misses);
     }
-    return ok;
+    if (ok && misses.groups.len > 0)
+        tell_misses(r, &misses);
+    return ok && misses.groups.len == 0;
 }
 
 bool planned_apply(struct remote *r, struct planned *p)

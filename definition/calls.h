@@ -24,12 +24,26 @@ bool step_is_start(const struct step *step);
 bool step_is_stop(const struct step *step);
 
 /* Rehearse the steps, and fill in what comes of them. (rehearsal.c) */
-bool planned_rehearse(struct remote *r, struct planned *p);
+bool planned_rehearse(struct remote *r, struct planned *p, const struct cluster_answers *answers);
 
 /* Correct the goals' shortfalls by the rehearsal, and fill in `unstarted`. (shortfall.c) */
 void shortfalls_settle(struct arena *a, struct planned *p);
 /* Get the command that ends the shortfall of `goal`. (shortfall.c) */
 const char *shortfall_remedy(struct arena *a, const struct goal *goal);
+
+/* --------------------------------------------------------------- warnings.c */
+
+/* Add the warning that `step` would be answered with. */
+void warnings_foresee(struct arena *a, struct planned *p, const struct step *step,
+                      const char *text);
+/* Add one for each start that fails in `answer` of whatif.run, unless one from `first` on tells the
+ * cause. `effects` must have the answer's groups. */
+void warnings_of_starts(struct arena *a, struct planned *p, const struct value *answer,
+                        uint32_t first);
+/* Add one for each fence agent that the answering node lacks. */
+bool warnings_of_agents(struct remote *r, struct planned *p);
+/* Add and tell the warning that a step was answered with, unless it was foreseen. */
+void warnings_take(struct remote *r, struct planned *p, const char *about, const char *text);
 
 /* -------------------------------------------------------------- condition.c */
 

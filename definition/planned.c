@@ -48,7 +48,7 @@ bool planned_make(struct remote *r, struct planned *p, bool deletes)
         return false;
     }
     conditions_gather(r->arena, p, &answers);
-    if (!conditions_check(r, p, &answers) || !planned_rehearse(r, p))
+    if (!conditions_check(r, p, &answers) || !planned_rehearse(r, p, &answers))
         return false;
     shortfalls_settle(r->arena, p);
     return true;
@@ -96,6 +96,7 @@ struct value planned_document(struct arena *a, const struct planned *p, bool app
     tree_put(a, &document, "steps", steps);
     tree_put(a, &document, "groups", groups);
     tree_put(a, &document, "unmet", planned_unmet(a, p));
+    tree_put(a, &document, "warnings", p->warnings);
     tree_put(a, &document, "rehearsed", tree_bool(p->is_rehearsed));
     tree_put(a, &document, "applied", tree_bool(applied));
     return document;

@@ -128,6 +128,8 @@ static bool take_replies(struct remote *r, struct planned *p, const struct part 
         const struct step *step = part->items[i];
         uint32_t code = (uint32_t)value_number(reply, "code");
 
+        if (step != NULL && value_get(reply, "warning") != NULL)
+            warnings_foresee(a, p, step, tree_text_at(reply, "warning"));
         if (step == NULL || code == 0 || code == ERROR_IO_PENDING ||
             code == ERROR_CLUSTER_GROUP_QUEUED)
             continue;
@@ -147,9 +149,35 @@ static bool take_replies(struct remote *r, struct planned *p, const struct part 
 
 static bool is_affected(const struct value *group)
 {
+    if (value_is_true(group, "anyway"))
+        return false;
     return strcmp(tree_text_at(group, "state_before"), tree_text_at(group, "state")) != 0 ||
            strcmp(tree_text_at(group, "owner_before"), tree_text_at(group, "owner")) != 0 ||
            tree_text_at(group, "wait")[0] != '\0';
+}
+
+/* Add the groups that the part deletes, as far as they run: the rehearsal's end does not know them.
+ * `had` is the sorted map of the groups before the plan. */
+static void take_deletions(struct remote *r, struct planned *p, const struct part *part,
+                           const struct value *had)
+{
+    for (unsigned i = 0; i < part->count; i++) {
+        const struct step *step = part->items[i];
+
+        if (step == NULL || strcmp(step->method, "group.delete") != 0)
+            continue;
+        struct value group = tree_find_sorted(had, step->name), effect = TREE_MAP;
+        if (group.type == VALUE_NIL || value_is_str(value_get(&group, "state"), "Offline"))
+            continue;
+        tree_put(r->arena, &effect, "name", tree_text(tree_text_at(&group, "name")));
+        tree_put(r->arena, &effect, "state_before", tree_text(tree_text_at(&group, "state")));
+        tree_put(r->arena, &effect, "owner_before", tree_text(tree_text_at(&group, "owner")));
+        tree_put(r->arena, &effect, "state", tree_text("Deleted"));
+        tree_put(r->arena, &effect, "owner", TREE_NIL);
+        tree_put(r->arena, &effect, "wait", TREE_NIL);
+        tree_put(r->arena, &p->effects, step->name, effect);
+    }
+    tree_sort(&p->effects);
 }
 
 static void take_effects(struct remote *r, struct planned *p, const struct value *answer)
@@ -194,8 +222,11 @@ static bool rehearse_part(struct remote *r, struct planned *p, struct part *part
     bool ok = run(r, part, part->count, NULL, &a, &answer);
 
     if (ok) {
+        uint32_t first_warning = p->warnings.len;
+
         ok = take_replies(r, p, part, answer);
         take_effects(r, p, answer);
+        warnings_of_starts(r->arena, p, answer, first_warning);
     } else if (is_misjudged(part, part->refused)) {
         p->is_rehearsed = false;
         ok = true;
@@ -279,21 +310,29 @@ static bool fill_part(struct part *part, const struct plan *plan, const unsigned
     return true;
 }
 
-bool planned_rehearse(struct remote *r, struct planned *p)
+bool planned_rehearse(struct remote *r, struct planned *p, const struct cluster_answers *answers)
 {
+    struct value had = TREE_MAP;
     bool ok = true;
     struct part part;
     unsigned count;
 
-    p->effects = p->deferred = TREE_MAP;
+    p->effects = p->deferred = p->foreseen = TREE_MAP;
+    p->warnings = TREE_ARRAY;
     p->is_rehearsed = true;
     if (p->plan.step_count == 0)
         return true;
+    for (uint32_t i = 0; i < answers->groups.len; i++)
+        tree_put(r->arena, &had, tree_text_at(&answers->groups.items[i], "name"),
+                 answers->groups.items[i]);
+    tree_sort(&had);
     const unsigned *numbers = number_parts(r->arena, &p->plan, &count);
     for (unsigned i = 0; ok && i < count; i++) {
         p->is_rehearsed &= fill_part(&part, &p->plan, numbers, i);
         ok = rehearse_part(r, p, &part);
+        take_deletions(r, p, &part, &had);
     }
     tree_sort(&p->deferred);
-    return ok;
+    tree_sort(&p->foreseen);
+    return ok && warnings_of_agents(r, p);
 }

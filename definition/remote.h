@@ -29,8 +29,8 @@ struct remote {
      * hold control characters, and are valid during the call only. */
     void (*refuse)(struct remote *r, const char *about, uint32_t code, const char *cause,
                    const char *remedy);
-    /* Tell the warning that a step was answered with. */
-    void (*warn)(struct remote *r, const char *about, const char *text);
+    /* Tell a warning that a step was answered with, and that the plan did not have. May be NULL. */
+    void (*warn)(struct remote *r, const char *line);
     void *data;           /* For the three functions. */
     struct arena *arena;  /* Gets all results. */
     uint64_t deadline_ms; /* Waits for operations end by then (clock_boot_ms()); 0: never. */
@@ -50,6 +50,8 @@ struct planned {
     struct value effects;  /* A sorted map of the groups that change, as whatif.run tells them. */
     struct value deferred; /* A sorted map of the resources whose changes wait for a start. */
     struct value unstarted; /* A sorted map of the resources with SHORTFALL_NOT_STARTED. */
+    struct value warnings;  /* An array of texts; planned_apply() may add more. */
+    struct value foreseen;  /* Private to warnings.c. */
     bool is_rehearsed;     /* false: not all steps could be rehearsed. */
     unsigned steps_done;
     struct expectation *expectations; /* Private to condition.c. */
@@ -76,10 +78,12 @@ void planned_note_change(struct planned *p, const char *noun, const char *name, 
 /* Return whether `step` starts or stops something, or sets whether that is wanted online. */
 bool step_is_about_state(const struct step *step);
 /* Wait for the end of the operations. Fails unless all resources are then online or offline as the
- * definition says, whether or not a step was about them. */
+ * definition says, whether or not a step was about them. The failure names each group that is not.
+ */
 bool planned_await(struct remote *r, const struct planned *p);
 
-/* Get {index, differences, steps, groups, unmet, rehearsed, applied} of docs/definitions.md. */
+/* Get {index, differences, steps, groups, unmet, warnings, rehearsed, applied} of
+ * docs/definitions.md. */
 struct value planned_document(struct arena *a, const struct planned *p, bool applied);
 /* Get an array of {kind, name, group, state, text}: the resources that the steps leave short of the
  * definition. `text` is a sentence with the command that helps. */

@@ -79,6 +79,11 @@ static void play_resource(struct play *p, uint64_t id)
 
     if (r == NULL || owner->state == NODE_DOWN || !handler_report(r, &report))
         return;
+    if (report.event == REPORT_ONLINE && p->how->fault != NULL &&
+        (report.text = p->how->fault(r, p->how->data)) != NULL) {
+        report.event = REPORT_CANNOT_ONLINE_ANYWHERE;
+        report.code = ERROR_CLUSTER_RESOURCE_CONFIGURATION_ERROR;
+    }
     play_apply(p,
                &(struct command){.kind = COMMAND_REPORT,
                                  .report = {.node = owner->id,
@@ -186,8 +191,11 @@ struct rehearsal_result rehearse(struct cluster *copy, const struct rehearsal *h
 
     p.began_ms = p.now_ms = cluster_now_ms(copy);
     queue_present(&p);
-    for (unsigned i = 0; i < count; i++)
+    for (unsigned i = 0; i < count; i++) {
         play_apply(&p, &commands[i], &ret_replies[i]);
+        if (how->applied != NULL)
+            how->applied(&commands[i], &ret_replies[i], how->data);
+    }
     do {
         play_now(&p);
     } while (p.commands < how->commands_max && play_on(&p));

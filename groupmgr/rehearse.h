@@ -1,8 +1,9 @@
 /* A rehearsal: what would happen if these commands came now?
  *
  * The real rules run on a copy of the state. Its nodes are ideal: resources start and stop at once,
- * and fail only on request. Time jumps from one deadline to the next, up to a horizon. A rehearsal
- * is pure, like all of groupmgr: the same copy and commands give the same rehearsal. */
+ * and fail only on request or by `fault`. Time jumps from one deadline to the next, up to a
+ * horizon. A rehearsal is pure, like all of groupmgr: the same copy and commands give the same
+ * rehearsal. */
 #ifndef HOLDFAST_GROUPMGR_REHEARSE_H
 #define HOLDFAST_GROUPMGR_REHEARSE_H
 
@@ -18,6 +19,11 @@ struct rehearsal {
     unsigned commands_max; /* Limit on applied commands of all kinds: bounds the work. */
     /* Called for each change, `after_ms` after the beginning; `e` is borrowed. May be NULL. */
     void (*changed)(const struct event *e, uint64_t after_ms, void *data);
+    /* Called after each of the given commands has been applied. May be NULL. */
+    void (*applied)(const struct command *cmd, const struct reply *reply, void *data);
+    /* Get why no node can start `r`, or NULL. The text must last until the next call. May be
+     * NULL. */
+    const char *(*fault)(const struct resource *r, void *data);
     void *data;
 };
 

@@ -330,7 +330,7 @@ uint32_t build_evict(struct building *b)
     build_named(b);
     if ((b->cmd.evict.flags & ~(uint32_t)NODE_EVICT_FORCE) == 0)
         b->cmd.evict.founder = absent_founder_id(b->api, b->cmd.name);
-    if (!b->rehearses) /* A rehearsal shows no warnings. */
+    if (!b->rehearses) /* This warning looks at all resources, and is no matter for a reader. */
         build_warn_of_secrets(b);
     return code;
 }

@@ -30,6 +30,8 @@ uint32_t build_command(struct building *b, const struct method *m);
 
 /* Add a sentence to b->warning. */
 void build_warn(struct building *b, const char *text);
+/* change.c: return whether a command that is answered with `code` has been accepted. */
+bool change_succeeds(uint32_t code);
 /* change.c: serve_change() for a call about a resource, after a search for its type. */
 void serve_change_of_type(const struct request *r, const struct type_found *found);
 
@@ -72,8 +74,9 @@ uint32_t build_registry_write(struct building *b); /* registry.c */
  * for a new resource of type `name`, the second for a resource that exists. */
 uint32_t build_by_new_type(struct building *b, const char *name);
 uint32_t build_by_present_type(struct building *b);
-/* Get the property `name` of b->cmd; NULL if the command does not set it. */
+/* Get the property `name` of b->cmd, or of `cmd`; NULL if the command does not set it. */
 const struct property *build_given(const struct building *b, const char *name);
+const struct property *build_given_in(const struct command *cmd, const char *name);
 /* Add a property to b->cmd. The command borrows from `p`. */
 void build_add(struct building *b, const struct property *p);
 
@@ -81,10 +84,6 @@ void build_add(struct building *b, const struct property *p);
  * a new resource, `r` is NULL. `former` is the type as it was described before this command. */
 void build_budget(struct building *b, const struct type *former, const struct type *type,
                   const struct resource *r);
-
-/* rivals.c: warn if b->cmd names what a resource of another group has. For a new resource, `r` is
- * NULL. */
-void build_warn_of_rival(struct building *b, const struct resource *r);
 
 /* build_address.c: check the address of an address resource against the cluster's networks. For a
  * new resource, `r` is NULL. */

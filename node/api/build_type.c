@@ -5,18 +5,24 @@
 #include "base/error.h"
 #include "base/text.h"
 #include "node/api/build.h"
+#include "node/api/misgivings.h"
 #include "node/api/private.h"
 #include "node/api/secrets.h"
 #include "node/api/type_search.h"
 #include "node/replica.h"
 #include "resources/types/types.h"
 
+const struct property *build_given_in(const struct command *cmd, const char *name)
+{
+    for (unsigned i = 0; i < cmd->settings.properties.count; i++)
+        if (name_equal(cmd->settings.properties.items[i].name, name))
+            return &cmd->settings.properties.items[i];
+    return NULL;
+}
+
 const struct property *build_given(const struct building *b, const char *name)
 {
-    for (unsigned i = 0; i < b->cmd.settings.properties.count; i++)
-        if (name_equal(b->cmd.settings.properties.items[i].name, name))
-            return &b->cmd.settings.properties.items[i];
-    return NULL;
+    return build_given_in(&b->cmd, name);
 }
 
 void build_add(struct building *b, const struct property *p)
@@ -167,9 +173,12 @@ static uint32_t finish(struct building *b, const struct type *former, const stru
 
     if (code != 0)
         return code;
-    if (!b->rehearses) /* A rehearsal shows no warnings, and this one looks at all resources. */
-        build_warn_of_rival(b, r);
     build_budget(b, former, type, r);
+    /* A rehearsal asks its copy of the state, which has the earlier steps. */
+    const char *misgiving =
+        b->rehearses ? NULL : misgiving_of_settings(state_of(b), &b->cmd, &b->arena);
+    if (misgiving != NULL)
+        build_warn(b, misgiving);
     if (b->cmd.settings.properties.count <= PROPERTIES_PER_RESOURCE_MAX)
         return 0;
     snprintf(b->fault, sizeof b->fault, "more than %d properties with those that the type adds",

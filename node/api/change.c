@@ -51,7 +51,7 @@ struct submitted {
     char *warning;           /* Owned; NULL: none. */
 };
 
-static bool is_success(uint32_t code)
+bool change_succeeds(uint32_t code)
 {
     return code == 0 || code == ERROR_IO_PENDING || code == ERROR_CLUSTER_GROUP_QUEUED ||
            code == ERROR_RESOURCE_PROPERTIES_STORED;
@@ -97,7 +97,7 @@ static void change_answer(uint32_t code, const struct reply *reply, void *data)
     } else if (code != 0) {
         rpc_reply_error(p->request, code,
                         reply != NULL && reply->detail[0] != '\0' ? reply->detail : NULL);
-    } else if (!is_success(reply->code)) {
+    } else if (!change_succeeds(reply->code)) {
         answer_refusal(p, reply);
     } else {
         msgpack_sink_init(&m, &result);

@@ -9,6 +9,11 @@
 struct api;
 struct type;
 
+/* Searches that readers may have under way. The questions of a search outlive a call that has
+ * little time, so the limits for calls do not bound them. They share a connection with the renewals
+ * of the lease. */
+enum { TYPE_SEARCHES_MAX = 128 };
+
 struct type_found {
     const char *name;        /* As the nodes spell it; NULL: no node is known to have the type. */
     struct blob description; /* Empty if it is not to be had. */

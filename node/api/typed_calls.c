@@ -14,12 +14,7 @@
 #include "node/replica.h"
 #include "resources/types/types.h"
 
-enum {
-    CATCH_UP_MS = 2000,
-    /* The questions of a search outlive a call that has little time, so the limits for calls do not
-     * bound them. They share a connection with the renewals of the lease. */
-    SEARCHES_MAX = 128,
-};
+enum { CATCH_UP_MS = 2000 };
 
 static const char *text_in(const struct request *r, const char *key)
 {
@@ -91,7 +86,7 @@ void serve_type(const struct request *r)
         reply_type(r, kept);
     else if (!type_is_member(name) || value_is_true(r->params, "stale"))
         reply_type(r, t);
-    else if (r->api->type_searches >= SEARCHES_MAX)
+    else if (r->api->type_searches >= TYPE_SEARCHES_MAX)
         rpc_reply_error(r->rpc, RPC_S_SERVER_TOO_BUSY,
                         "this node waits for the descriptions of too many types: try again later");
     else

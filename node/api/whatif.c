@@ -2,7 +2,7 @@
  * (groupmgr/rehearse.h) on a copy of the state. The copy has all changes that the cluster made
  * before the request came.
  *
- *   request -> barrier -> commands -> fork -> the copy's bytes -> another thread: play -> answer
+ *   request -> barrier -> types -> commands -> fork -> the bytes -> another thread: play -> answer
  *
  * A forked copy of this process writes the bytes (state_copy.h). The thread uses only those bytes
  * and its own struct whatif. */
@@ -21,12 +21,15 @@
 #include "net/msgpack.h"
 #include "node/api/build.h"
 #include "node/api/forecast.h"
+#include "node/api/group_traces.h"
 #include "node/api/handlers.h"
 #include "node/api/held.h"
+#include "node/api/misgivings.h"
 #include "node/api/private.h"
 #include "node/api/rights.h"
 #include "node/api/state_copy.h"
 #include "node/api/staying.h"
+#include "node/api/step_types.h"
 #include "node/relay.h"
 #include "node/replica.h"
 
@@ -40,12 +43,10 @@ enum {
 };
 static const uint64_t horizon_ms_max = UINT64_C(366) * 86400000;
 
-/* A group as it was before the rehearsal. */
-struct before {
-    uint64_t id;
-    uint32_t owner;
-    enum group_state state;
-    bool touched;
+/* What the loop has made of a step. */
+struct built {
+    struct bytes command; /* Encoded; nil for a wait. */
+    char *warning;        /* Owned; NULL: none. */
 };
 
 struct whatif {
@@ -56,7 +57,8 @@ struct whatif {
     uint64_t horizon_ms;
     struct held *held;
     const struct value *steps; /* The calls, as they came. Borrows from `held`. */
-    struct bytes *built;       /* The commands of the steps, each encoded by itself. */
+    struct step_types types;
+    struct built *built; /* One for each step. */
     uint32_t built_count;
     struct state_copy state;
     struct bytes commands; /* The calls as commands: an encoded array, with nil for a wait. */
@@ -66,26 +68,32 @@ struct whatif {
     bool outdated;         /* This node reaches no majority now. */
     struct bytes changes, answer;
     uint32_t change_count, dropped;
+    uint32_t read_code; /* Of the barrier. */
     uint32_t code; /* Reason for giving no answer; 0: none. */
     char fault[READ_FAILURE_BYTES];
     /* Used only in the other thread. */
     struct view view;
-    struct before *before; /* In the order of cluster_next_group(), so by id. */
-    size_t before_count;
+    struct group_traces traces;
+    const struct command *first_command;
+    struct arena fault_arena; /* Has the latest answer of on_start(). */
     struct msgpack_sink to;
 };
 
 static void whatif_free(struct whatif *w)
 {
     held_free(w->held);
-    for (uint32_t i = 0; i < w->built_count; i++)
-        bytes_release(&w->built[i]);
+    for (uint32_t i = 0; i < w->built_count; i++) {
+        bytes_release(&w->built[i].command);
+        free(w->built[i].warning);
+    }
     free(w->built);
+    arena_release(&w->types.arena);
+    arena_release(&w->fault_arena);
     state_copy_release(&w->state);
     bytes_release(&w->commands);
     bytes_release(&w->changes);
     bytes_release(&w->answer);
-    free(w->before);
+    group_traces_release(&w->traces);
     free(w);
 }
 
@@ -97,53 +105,13 @@ static void whatif_refuse(struct whatif *w)
 
 /* ------------------------------------------------------------- what is played */
 
-static struct before *before_find(const struct whatif *w, uint64_t id)
-{
-    size_t low = 0, high = w->before_count;
-
-    while (low < high) {
-        size_t middle = (low + high) / 2;
-        if (w->before[middle].id < id)
-            low = middle + 1;
-        else
-            high = middle;
-    }
-    return low < w->before_count && w->before[low].id == id ? &w->before[low] : NULL;
-}
-
-static void remember_groups(struct whatif *w)
-{
-    const struct cluster *c = w->view.cluster;
-    const struct group *g;
-    size_t n = 0;
-
-    for (g = cluster_next_group(c, NULL); g != NULL; g = cluster_next_group(c, g))
-        w->before_count++;
-    w->before = xcalloc(w->before_count + 1, sizeof *w->before);
-    for (g = cluster_next_group(c, NULL); g != NULL; g = cluster_next_group(c, g))
-        w->before[n++] = (struct before){.id = g->id, .owner = g->owner, .state = g->state};
-}
-
-static void touch_group(struct whatif *w, const struct event *e)
-{
-    const struct resource *r;
-    struct before *b = NULL;
-
-    if (e->object == OBJECT_GROUP)
-        b = before_find(w, e->id);
-    else if (e->object == OBJECT_RESOURCE && (r = cluster_resource(w->view.cluster, e->id)) != NULL)
-        b = before_find(w, r->group->id);
-    if (b != NULL)
-        b->touched = true;
-}
-
 static void on_change(const struct event *e, uint64_t after_ms, void *data)
 {
     struct whatif *w = data;
 
     if (!w->quorum)
         return;
-    touch_group(w, e);
+    group_traces_note(&w->traces, w->view.cluster, e);
     if (w->change_count >= CHANGES_MAX || w->changes.len > CHANGES_BYTES_MAX) {
         w->dropped++;
         return;
@@ -152,18 +120,56 @@ static void on_change(const struct event *e, uint64_t after_ms, void *data)
     view_whatif_event(&w->view, e, after_ms, &w->to.sink);
 }
 
+static void on_change_alone(const struct event *e, uint64_t after_ms, void *data)
+{
+    struct whatif *w = data;
+
+    (void)after_ms;
+    group_traces_note(&w->traces, w->view.cluster, e);
+}
+
+/* Complete the warning of a step, as the call itself would have it after the earlier steps. */
+static void on_applied(const struct command *cmd, const struct reply *reply, void *data)
+{
+    struct whatif *w = data;
+    char **warning = &w->built[cmd - w->first_command].warning;
+    struct building b = {.warning = *warning};
+    const char *misgiving = NULL;
+    bool succeeds = change_succeeds(reply->code);
+
+    if (succeeds && (cmd->kind == COMMAND_RESOURCE_CREATE || cmd->kind == COMMAND_RESOURCE_SET))
+        misgiving = misgiving_of_settings(w->view.cluster, cmd, &b.arena);
+    if (misgiving != NULL)
+        build_warn(&b, misgiving);
+    char *whole = succeeds && b.warning != NULL ? xstrdup(b.warning) : NULL;
+    free(*warning);
+    *warning = whole;
+    arena_release(&b.arena);
+}
+
+static const char *on_start(const struct resource *r, void *data)
+{
+    struct whatif *w = data;
+
+    arena_release(&w->fault_arena);
+    return misgiving_of_start(r, &w->fault_arena);
+}
+
 /* ------------------------------------------------------------------ the answer */
 
-static void write_replies(const struct cluster *c, const struct reply *replies, unsigned count,
+static void write_replies(const struct whatif *w, const struct reply *replies, unsigned count,
                           struct sink *s)
 {
+    const struct cluster *c = w->view.cluster;
     struct arena a = {0};
 
     sink_kv_array(s, "replies", count);
     for (unsigned i = 0; i < count; i++) {
         const char *reason = staying_behind_refusal(c, &replies[i], &a);
 
-        sink_map(s, 4);
+        sink_map(s, 4u + (w->built[i].warning != NULL));
+        if (w->built[i].warning != NULL)
+            sink_kv_str(s, "warning", w->built[i].warning);
         sink_kv_uint(s, "code", replies[i].code);
         sink_kv_str(s, "name", error_name(replies[i].code));
         sink_kv_str(s, "message", reason != NULL ? reason : error_text(replies[i].code));
@@ -173,7 +179,7 @@ static void write_replies(const struct cluster *c, const struct reply *replies, 
 }
 
 /* `b` NULL: a step has created the group. */
-static void write_group(const struct whatif *w, const struct group *g, const struct before *b,
+static void write_group(const struct whatif *w, const struct group *g, const struct group_trace *b,
                         struct sink *s)
 {
     const struct cluster *c = w->view.cluster;
@@ -181,7 +187,7 @@ static void write_group(const struct whatif *w, const struct group *g, const str
     const struct node *is = w->quorum ? cluster_node(c, g->owner) : NULL;
     struct arena a = {0};
 
-    sink_map(s, 10);
+    sink_map(s, 11);
     sink_kv_str(s, "name", g->name);
     sink_kv_str(s, "owner_before", was != NULL ? was->name : NULL);
     sink_kv_str(s, "state_before", b != NULL ? group_state_name(b->state) : NULL);
@@ -192,15 +198,16 @@ static void write_group(const struct whatif *w, const struct group *g, const str
     sink_kv_str(s, "cause", w->quorum ? cause_name(g->why.cause) : "no-quorum");
     sink_kv_str(s, "wait", w->quorum && g->operation.queued ? cause_name(g->operation.wait) : NULL);
     sink_kv_str(s, "stays", w->quorum ? staying_after_drain(c, g, &a) : NULL);
+    sink_kv_bool(s, "anyway", w->quorum && b != NULL && b->changes == b->changes_alone);
     arena_release(&a);
 }
 
 /* Without a majority, all groups end that run or would have been started. */
 static bool is_concerned(const struct whatif *w, const struct group *g)
 {
-    const struct before *b = before_find(w, g->id);
+    const struct group_trace *b = group_traces_find(&w->traces, g->id);
 
-    return b == NULL || b->touched ||
+    return b == NULL || b->changes != 0 ||
            (!w->quorum && (b->state != GROUP_OFFLINE || g->state != GROUP_OFFLINE));
 }
 
@@ -215,7 +222,7 @@ static void write_groups(const struct whatif *w, struct sink *s)
     sink_kv_array(s, "groups", count);
     for (g = cluster_next_group(c, NULL); g != NULL; g = cluster_next_group(c, g))
         if (is_concerned(w, g))
-            write_group(w, g, before_find(w, g->id), s);
+            write_group(w, g, group_traces_find(&w->traces, g->id), s);
 }
 
 static void write_answer(struct whatif *w, const struct rehearsal_result *result,
@@ -238,7 +245,7 @@ static void write_answer(struct whatif *w, const struct rehearsal_result *result
         sink_uint(&m.sink, result->next_ms);
     sink_kv_bool(&m.sink, "quorum", w->quorum);
     sink_kv_bool(&m.sink, "outdated", w->outdated);
-    write_replies(w->view.cluster, replies, count, &m.sink);
+    write_replies(w, replies, count, &m.sink);
     write_groups(w, &m.sink);
     sink_kv_uint(&m.sink, "dropped", w->dropped);
     sink_kv_array(&m.sink, "changes", w->change_count);
@@ -276,10 +283,14 @@ static uint32_t script_read(const struct whatif *w, struct arena *a, struct scri
 static struct rehearsal_result script_play(struct whatif *w, struct cluster *copy,
                                            const struct script *s)
 {
-    struct rehearsal how = {
-        .commands_max = REHEARSAL_COMMANDS_MAX, .changed = on_change, .data = w};
+    struct rehearsal how = {.commands_max = REHEARSAL_COMMANDS_MAX,
+                            .changed = on_change,
+                            .applied = on_applied,
+                            .fault = on_start,
+                            .data = w};
     unsigned first = 0;
 
+    w->first_command = s->commands;
     for (unsigned i = 0; i < s->list->len; i++) {
         if (!script_waits(s, i))
             continue;
@@ -292,6 +303,34 @@ static struct rehearsal_result script_play(struct whatif *w, struct cluster *cop
     return rehearse(copy, &how, s->commands + first, s->list->len - first, s->replies + first);
 }
 
+static bool is_restless(const struct cluster *c, uint64_t horizon_ms)
+{
+    const struct group *g = NULL;
+
+    while ((g = cluster_next_group(c, g)) != NULL)
+        if (g->state == GROUP_PENDING || g->state == GROUP_FAILED || g->ending_ms != 0)
+            return true;
+    return cluster_next_deadline(c) <= cluster_now_ms(c) + horizon_ms;
+}
+
+/* Find what happens to the groups without any step: a restart that is due, for example. */
+static void play_alone(struct whatif *w, struct cluster *copy)
+{
+    const struct rehearsal how = {.horizon_ms = w->horizon_ms,
+                                  .commands_max = REHEARSAL_COMMANDS_MAX,
+                                  .changed = on_change_alone,
+                                  .fault = on_start,
+                                  .data = w};
+
+    w->view.cluster = copy;
+    rehearse(copy, &how, NULL, 0, NULL);
+    for (struct group_trace *t = w->traces.all; t < w->traces.all + w->traces.count; t++) {
+        t->changes_alone = t->changes;
+        t->changes = 0;
+    }
+}
+
+/* Get the copy for the steps, and begin the traces. */
 static struct cluster *read_state(struct whatif *w)
 {
     struct arena a = {0};
@@ -300,6 +339,14 @@ static struct cluster *read_state(struct whatif *w)
 
     if (v == NULL || cluster_read(v, &copy) != 0)
         copy = NULL;
+    else
+        group_traces_init(&w->traces, copy);
+    if (copy != NULL && is_restless(copy, w->horizon_ms)) {
+        play_alone(w, copy);
+        cluster_free(copy);
+        if (cluster_read(v, &copy) != 0)
+            copy = NULL;
+    }
     arena_release(&a);
     state_copy_release(&w->state);
     return copy;
@@ -319,7 +366,6 @@ static void play(uv_work_t *work)
 
         w->view.cluster = copy;
         msgpack_sink_init(&w->to, &w->changes);
-        remember_groups(w);
         struct rehearsal_result result = script_play(w, copy, &script);
         write_answer(w, &result, script.replies, script.list->len, index, began_ms);
     }
@@ -406,14 +452,20 @@ static const struct method *step_method(const struct value *step, char fault[PAR
 }
 
 /* A step has no author: a reader may see what the call of an administrator would do. */
-static uint32_t build_step(struct whatif *w, const struct value *step, struct sink *s)
+static uint32_t build_step(struct whatif *w, const struct value *step, char **ret_warning,
+                           struct sink *s)
 {
-    struct building b = {.api = w->api, .params = step, .rehearses = true};
+    struct building b = {.api = w->api,
+                         .params = step,
+                         .found = step_types_found(&w->types, step),
+                         .rehearses = true};
     const struct method *m = step_method(step, b.fault);
     uint32_t code = m == NULL ? ERROR_INVALID_PARAMETER : method_check(m, step, "method", b.fault);
 
     if (code == 0)
         code = build_command(&b, m);
+    if (code == 0 && b.warning != NULL)
+        *ret_warning = xstrdup(b.warning);
     if (code == 0 && b.cmd.kind == COMMAND_NODE_DOWN)
         note_down(w, b.cmd.node_down.node);
     if (code == 0)
@@ -433,10 +485,10 @@ static uint32_t build_at(struct whatif *w, uint32_t i)
 {
     struct msgpack_sink m;
 
-    bytes_clear(&w->built[i]);
-    msgpack_sink_init(&m, &w->built[i]);
+    bytes_clear(&w->built[i].command);
+    msgpack_sink_init(&m, &w->built[i].command);
     if (!is_wait(&w->steps->items[i]))
-        return build_step(w, &w->steps->items[i], &m.sink);
+        return build_step(w, &w->steps->items[i], &w->built[i].warning, &m.sink);
     sink_nil(&m.sink);
     return 0;
 }
@@ -467,7 +519,7 @@ static uint32_t join_commands(struct whatif *w)
     for (uint32_t i = 0; code == 0 && i < w->steps->len; i++) {
         if (value_is_str(value_get(&w->steps->items[i], "method"), "node.down"))
             code = build_at(w, i);
-        bytes_append(&w->commands, w->built[i].data, w->built[i].len);
+        bytes_append(&w->commands, w->built[i].command.data, w->built[i].command.len);
     }
     return code;
 }
@@ -512,7 +564,7 @@ static void whatif_begin(uv_work_t *work, int status)
 }
 
 /* Prepare the rehearsal, now that this node's copy of the state is new enough. */
-static void whatif_read(uint32_t code, void *data)
+static void whatif_read(void *data)
 {
     struct whatif *w = data;
     struct api *a = w->api;
@@ -521,7 +573,7 @@ static void whatif_read(uint32_t code, void *data)
         whatif_free(w);
         return;
     }
-    w->code = api_read_failure(a, code, w->fault, sizeof w->fault);
+    w->code = api_read_failure(a, w->read_code, w->fault, sizeof w->fault);
     if (w->code == 0 && a->rehearsals >= REHEARSALS_MAX)
         w->code = RPC_S_SERVER_TOO_BUSY;
     if (w->code != 0) {
@@ -532,6 +584,17 @@ static void whatif_read(uint32_t code, void *data)
     w->work.data = w;
     if (uv_queue_work(a->config.loop, &w->work, whatif_prepare, whatif_begin) != 0)
         abort(); /* Fails only if it is given no function. */
+}
+
+static void on_barrier(uint32_t code, void *data)
+{
+    struct whatif *w = data;
+
+    w->read_code = code;
+    if (code == 0)
+        step_types_search(&w->types);
+    else
+        whatif_read(w);
 }
 
 static bool steps_fit(const struct value *steps)
@@ -566,9 +629,14 @@ void serve_whatif(const struct request *r)
     w->held = held_new(r);
     w->steps = value_get_array(w->held->request.params, "steps");
     w->built = xcalloc(steps->len, sizeof *w->built);
+    w->types = (struct step_types){.api = r->api,
+                                   .steps = w->steps,
+                                   .until_ms = clock_boot_ms() + api_timeout(r->params) / 2,
+                                   .done = whatif_read,
+                                   .data = w};
     value_get_bool(r->params, "stale", &stale);
     if (stale)
-        whatif_read(0, w);
+        whatif_read(w);
     else
-        relay_read(r->api->config.relay, api_timeout(r->params), whatif_read, w);
+        relay_read(r->api->config.relay, api_timeout(r->params), on_barrier, w);
 }

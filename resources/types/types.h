@@ -41,6 +41,9 @@ struct type {
      * nor 0, Online means that the resource does its work, otherwise only that it was started.
      * NULL: Online always means that it works. */
     const char *ready_property;
+    /* Get why no machine can start a resource with these properties, which have the required ones;
+     * NULL if they may do. The text is in `a`. NULL: only a start can tell. */
+    const char *(*fault)(const struct type *t, const struct value *properties, struct arena *a);
 
     /* Name of the program that looks after such resources (resources/driver/driver.h). NULL: the
      * monitor has a handler of its own for the type. */

@@ -29,6 +29,9 @@ def new_site(tmp_path_factory):
     agent.parent.mkdir(parents=True)
     agent.write_text(AGENT)
     agent.chmod(0o755)
+    slow = agent.with_name("Slow")
+    slow.write_text(AGENT.replace("7s", "90s"))
+    slow.chmod(0o755)
     with pytest.MonkeyPatch.context() as patch:
         patch.setenv("OCF_ROOT", str(root))
         yield lambda: Cluster(2, lease_ms=ROOMY_LEASE_MS)
@@ -210,7 +213,9 @@ def test_nothing_is_deleted_without_the_option(site):
     site.run("apply", "-", text='group.d.state = "absent"')
     assert site.states("d") == {"new": "Offline", "top": "Offline"}
     site.run("group", "online", "d")
-    site.apply('group.d.state = "absent"', "--delete")
+    site.client.wait_group("d", "Online")
+    out = site.apply('group.d.state = "absent"', "--delete")
+    assert re.search(r"\nd +Online on n. +Deleted\n", out), out
     assert "d" not in [g["name"] for g in site.client.ask("group.list")]
 
 
@@ -320,6 +325,50 @@ def test_waiting_tells_of_a_start_that_fails(site):
     for _ in "with a step", "without one":
         unmet = json.loads(site.run("apply", "-", "--wait", "--json", text=slower))["unmet"]
         assert [(u["name"], u["kind"]) for u in unmet] == [("f", "not-restarted")]
+
+
+def test_a_plan_has_the_warnings_of_apply(site):
+    site.apply('group.w0.resource.w0 = {type = "address", Address = "192.0.2.50"}')
+    text = """group.w1.resource.w1 = {type = "address", Address = "192.0.2.50"}
+        group.w2.resource.w2 = {type = "address", Address = "192.0.2.51"}
+        group.w3.resource.w3 = {type = "address", Address = "192.0.2.51"}
+        group.w4.resource.w4 = {type = "address", Address = "10.9.9.300/24"}
+        group.w5.resource.w5 = {type = "ocf:test:Slow"}"""
+    warnings = site.plan(text)["warnings"]
+    for words in ("w1: resource w0 of group w0 has 192.0.2.50, too", "w3: resource w2 of group w2",
+                  "w4: it cannot come online: Address 10.9.9.300/24 is no address",
+                  "for w5 to end (its TerminateBudget)"):
+        assert [w for w in warnings if words in w], (words, warnings)
+    assert f"! {warnings[0]}\n" in site.run("plan", "-", text=text, status=5)
+    assert json.loads(site.run("apply", "-", "--json", text=text))["warnings"] == warnings
+
+
+def test_a_plan_foresees_starts_that_cannot_succeed_and_waiting_names_all(site):
+    text = """[group.u1]\nstate = "online"\nresource.u1 = {type = "address", Address = "10.0.0.300"}
+        [group.u2]\nstate = "online"\nresource.u2.type = "process" """
+    plan = site.plan(text)
+    assert [(g["name"], g["state"]) for g in plan["groups"]] == [("u1", "Failed"), ("u2", "Failed")]
+    assert [w[:56] for w in plan["warnings"]] == [
+        "resource u1: it cannot come online: Address 10.0.0.300 i",
+        "resource u2: it cannot come online: property CommandLine"]
+    out = site.run("apply", "-", "--wait", text=text, status=1)
+    assert "group u1: all is set, but it is Failed" in out and "not as defined: u2 " in out, out
+    assert out.count("it cannot come online") == 2
+
+
+def test_what_happens_anyway_is_no_effect_of_a_step(site):
+    site.apply("""[group.due]\nstate = "online"
+        resource.due = {type = "dummy", RestartDelay = "9min"}""")
+    site.run("resource", "fail", "due")
+    site.client.wait_group("due", "Failed")
+
+    def anyway(method, name):
+        groups = site.client.ask("whatif.run", steps=[{"method": method, "name": name}])["groups"]
+        return next(g["anyway"] for g in groups if g["name"] == "due")
+
+    assert anyway("group.create", "other") and not anyway("group.offline", "due")
+    assert [g["name"] for g in site.plan("[group.other]")["groups"]] == ["other"]
+    site.run("group", "offline", "due", "--wait")
 
 
 @pytest.mark.parametrize("meanwhile, words", [

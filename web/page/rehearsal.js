@@ -40,14 +40,19 @@ async function learnAwayTimes(planned) {
 }
 
 /**
- * Returns a function that rehearses; the times are learned once, and the rehearsal does without
- * them if they cannot be had.
+ * Returns a function that rehearses, and leaves out the groups that fare the same without the call.
+ * The times are learned once, and the rehearsal does without them if they cannot be had.
  * @type {(planned: boolean) => (target: string, body: object) => Promise<Forecast>}
  */
 export function rehearser(planned) {
     const learned = learnAwayTimes(planned).catch(error => problemOf(error) && new Map());
-    return async (target, body) =>
-        ({ ...await request('POST', target, body), awayMs: await learned });
+    return async (target, body) => {
+        /** @type {Rehearsal} */
+        const rehearsal = await request('POST', target, body);
+        const groups = rehearsal.groups?.filter(group => !group.anyway || group.stays);
+
+        return { ...rehearsal, groups, awayMs: await learned };
+    };
 }
 
 /**
@@ -146,8 +151,8 @@ export function forecastView(forecast, drained) {
         h('h3', {}, 'This would happen'),
         queued && note('busy', `It would wait for its turn. ${ended(queued.detail)}`),
         groupTable(forecast, drained),
-        h('p.quiet', {}, groups.length > 0 ? 'Every other group stays as it is.' :
-            'No group starts, stops or moves.'),
+        h('p.quiet', {}, groups.length > 0 ? 'No other group is affected.' :
+            'No group starts, stops or moves because of it.'),
         groups.some(group => group.state_before === 'Failed' && group.state === 'Online') &&
         note('warning', 'A rehearsal takes every start for a success. The last start failed, ',
             'and this one may, too, unless the cause was mended.'),

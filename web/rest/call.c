@@ -195,19 +195,10 @@ static bool remote_call(struct remote *remote, struct remote_call *call, struct 
     return code == 0;
 }
 
-static void remote_warn(struct remote *remote, const char *about, const char *text)
-{
-    struct rest *r = remote->data;
-
-    tree_append(r->arena, &r->warnings, tree_text(arena_printf(r->arena, "%s: %s", about, text)));
-}
-
 struct remote rest_remote(struct rest *r)
 {
-    r->warnings = TREE_ARRAY;
     return (struct remote){.call = remote_call,
                            .refuse = remote_refuse,
-                           .warn = remote_warn,
                            .data = r,
                            .arena = r->arena,
                            .deadline_ms = clock_boot_ms() + TURNS_MS,

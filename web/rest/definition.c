@@ -104,7 +104,6 @@ void rest_answer_planned(struct rest *r, const struct planned *p, bool applied, 
     if (!rest_tell_index(r))
         return;
     tree_put(r->arena, &document, "changed", tree_bool(p->plan.step_count > 0));
-    tree_put(r->arena, &document, "warnings", r->warnings);
     if (r->begun != NULL)
         rest_answer_begun(r, r->begun, &document);
     else

@@ -26,7 +26,6 @@ struct rest {
     bool is_uncertain;        /* One has failed, and may yet have been made. */
     /* Kept by rest_remote(): */
     const struct value *begun; /* The last answer that began an operation; NULL: none did. */
-    struct value warnings;     /* Those of the steps: an array of texts. */
 };
 
 /* ---------------------------------------------------------------- parameters.c */

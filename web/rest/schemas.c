@@ -106,7 +106,7 @@ const struct schema schemas[] = {
      "number:int " EVENT_FIELDS},
     {"AttentionItem", "One thing that needs care.",
      "key,kind,object,text:text severity:critical|warning|notice names:[text] "
-     "count,since_ms,until_ms:int does,advice:text? title:text actions:[map]"},
+     "count,since_ms,until_ms:int does,advice:text? ~resource:text? title:text actions:[map]"},
     {"Attention", "What needs care, the worst first.",
      "index:int quorum:bool copy:Copy items:[AttentionItem]"},
     {"Status", "The cluster with its nodes and groups.",
@@ -131,10 +131,11 @@ const struct schema schemas[] = {
      "index:int mark:" MARK " text:text nodes:[map]"},
 
     {"Step", "A changing call, with its parameters beside `method`.", "method:text ..."},
-    {"StepReply", "What a step would be answered.", "code:int name,message,detail:text"},
+    {"StepReply", "What a step would be answered.",
+     "code:int name,message,detail:text ~warning:text"},
     {"Effect", "What would become of a group.",
      "name,state,persistent,cause:text owner,owner_before,state_before,wait,stays:text? "
-     "may_still_run:bool"},
+     "may_still_run:bool ~anyway:bool"},
     {"RehearsedEvent", "An event that would happen.", "after_ms:int " EVENT_FIELDS},
     {"Rehearsal", "What would happen. Nothing was changed. Without `quorum`, all groups end.",
      "index,began_ms,horizon_ms,after_ms,dropped:int next_ms:int? quorum:bool ~outdated:bool "

@@ -7,74 +7,24 @@
 
 #include "base/error.h"
 #include "resources/run/hold_address.h"
+#include "resources/types/address/given.h"
 
 #define misconfigured(...) \
     driver_say(DRIVER_NOWHERE, ERROR_CLUSTER_RESOURCE_CONFIGURATION_ERROR, __VA_ARGS__)
 
 /* ---------------------------------------------------------------- properties */
 
-/* Read "24" or "255.255.255.0". Returns 0 if the text is no prefix length for the address. */
-static uint8_t read_prefix_len(const char *text, const struct hold *hold)
-{
-    size_t digits = strspn(text, "0123456789");
-    uint32_t mask;
-
-    if (digits > 0 && digits <= 3 && text[digits] == '\0') {
-        unsigned long len = strtoul(text, NULL, 10);
-
-        return len <= 8 * hold_address_len(hold) ? (uint8_t)len : 0;
-    }
-    if (hold->address.family != AF_INET || inet_pton(AF_INET, text, &mask) != 1)
-        return 0;
-    uint32_t host_bits = ~ntohl(mask);
-    return (host_bits & (host_bits + 1)) == 0 ? (uint8_t)__builtin_popcount(mask) : 0;
-}
-
-static bool is_unicast(const struct hold *hold)
-{
-    const uint8_t *bytes = hold->address.bytes;
-    struct in6_addr v6;
-
-    if (hold->address.family == AF_INET)
-        return bytes[0] != 0 && bytes[0] != IN_LOOPBACKNET && bytes[0] < 224;
-    memcpy(&v6, bytes, sizeof v6);
-    return !IN6_IS_ADDR_UNSPECIFIED(&v6) && !IN6_IS_ADDR_LOOPBACK(&v6) &&
-           !IN6_IS_ADDR_MULTICAST(&v6) && !IN6_IS_ADDR_V4MAPPED(&v6);
-}
-
-/* Return whether the address names its IPv4 subnet as a whole, or is its broadcast address. */
-static bool is_edge_of_subnet(const struct hold *hold)
-{
-    uint32_t address;
-
-    if (hold->address.family != AF_INET || hold->address.prefix_len > 30)
-        return false;
-    memcpy(&address, hold->address.bytes, sizeof address);
-    uint32_t host_bits = UINT32_MAX >> hold->address.prefix_len, host = ntohl(address) & host_bits;
-    return host == 0 || host == host_bits;
-}
-
 /* Leaves the prefix length at 0 if the properties give none. */
 static enum driver_outcome read_address(struct driver *d, struct hold *hold)
 {
-    const char *text = driver_text(d, "Address"), *mask = driver_text(d, "SubnetMask");
-    const char *slash = strchrnul(text, '/');
-    const char *alone = arena_strndup(&d->call, text, (size_t)(slash - text));
+    struct given_address given;
+    const char *fault = given_address_read(d->type, d->properties, &d->call, &given);
 
-    hold->address.family = strchr(alone, ':') != NULL ? AF_INET6 : AF_INET;
-    if (inet_pton(hold->address.family, alone, hold->address.bytes) != 1 || !is_unicast(hold) ||
-        (*slash != '\0' && (hold->address.prefix_len = read_prefix_len(slash + 1, hold)) == 0))
-        return misconfigured("Address %s is no address that a machine can have: give one such as "
-                             "10.0.0.80/24 or 2001:db8::80/64",
-                             text);
-    if (mask[0] == '\0')
-        return DRIVER_DONE;
-    uint8_t len = read_prefix_len(mask, hold);
-    if (len == 0 || (*slash != '\0' && len != hold->address.prefix_len))
-        return misconfigured("SubnetMask %s does not fit Address %s: give one such as "
-                             "255.255.255.0 or 24, or none",
-                             mask, text);
-    hold->address.prefix_len = len;
+    if (fault != NULL)
+        return misconfigured("%s", fault);
+    hold->address.family = given.family;
+    hold->address.prefix_len = given.prefix_len;
+    memcpy(hold->address.bytes, given.bytes, sizeof given.bytes);
     return DRIVER_DONE;
 }
 
@@ -202,9 +152,9 @@ enum driver_outcome place_choose(struct driver *d, struct hold *ret)
                           "%s is in no subnet of %s: correct Address, or give both Interface and a "
                           "prefix length",
                           text, name[0] != '\0' ? name : "this node");
-    if (is_edge_of_subnet(ret))
-        return misconfigured("%s is the first or last address of its subnet, which no machine can "
-                             "have: choose another one",
-                             text);
-    return DRIVER_DONE;
+    const char *fault =
+        ret->address.family != AF_INET
+            ? NULL
+            : given_address_edge(text, ret->address.bytes, ret->address.prefix_len, &d->call);
+    return fault != NULL ? misconfigured("%s", fault) : DRIVER_DONE;
 }

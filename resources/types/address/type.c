@@ -1,4 +1,5 @@
 /* Describes the type "IP Address". */
+#include "resources/types/address/given.h"
 #include "resources/types/address/lifetime.h"
 #include "resources/types/describe.h"
 
@@ -31,5 +32,6 @@ const struct type address_type = {
     .is_alive_ms = 60000,
     .properties = properties,
     .property_count = COUNT(properties),
+    .fault = given_address_fault,
     .driver = "address",
 };

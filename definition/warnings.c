@@ -1,0 +1,101 @@
+/* The warnings of a plan: those that its steps would be answered with, and those of starts that
+ * cannot succeed. Each is told once, before the first step if it can be foreseen. */
+#include <string.h>
+
+#include "base/error.h"
+#include "base/text.h"
+#include "definition/calls.h"
+
+static void add(struct arena *a, struct planned *p, const char *about, const char *text)
+{
+    tree_append(a, &p->warnings, tree_text(arena_printf(a, "%s: %s", about, text)));
+}
+
+void warnings_foresee(struct arena *a, struct planned *p, const struct step *step, const char *text)
+{
+    const char *about = planned_object(a, step->noun, step->name);
+    const char *line = arena_printf(a, "%s: %s", about, text);
+
+    /* Each part of a long rehearsal has the steps that are about no group. */
+    if (step->group == NULL && tree_find(&p->foreseen, line).type != VALUE_NIL)
+        return;
+    tree_put(a, &p->foreseen, line, tree_bool(true));
+    tree_append(a, &p->warnings, tree_text(line));
+}
+
+/* Return whether a warning from `first` on is about `about`, and has `text`. */
+static bool is_told(const struct planned *p, uint32_t first, const char *about, const char *text)
+{
+    size_t len = strlen(about);
+
+    for (const struct value *w = p->warnings.items; first < p->warnings.len; first++)
+        if (strncmp(w[first].str, about, len) == 0 && w[first].str[len] == ':' &&
+            strstr(w[first].str, text) != NULL)
+            return true;
+    return false;
+}
+
+void warnings_of_starts(struct arena *a, struct planned *p, const struct value *answer,
+                        uint32_t first)
+{
+    struct value changes = tree_array_at(answer, "changes");
+
+    for (uint32_t i = 0; i < changes.len; i++) {
+        const struct value *e = &changes.items[i];
+
+        if (!value_is_str(value_get(e, "object"), "resource") ||
+            value_number(e, "code") != ERROR_CLUSTER_RESOURCE_CONFIGURATION_ERROR ||
+            tree_find_sorted(&p->effects, tree_text_at(e, "group")).type == VALUE_NIL)
+            continue;
+        const char *about = planned_object(a, "resource", tree_text_at(e, "name"));
+        if (!is_told(p, first, about, tree_text_at(e, "text")))
+            add(a, p, about, arena_printf(a, "it cannot come online: %s", tree_text_at(e, "text")));
+    }
+}
+
+static bool is_listed(const struct value *agents, const char *agent)
+{
+    for (uint32_t i = 0; i < agents->len; i++)
+        if (value_is_str(&agents->items[i], agent))
+            return true;
+    return false;
+}
+
+/* A rehearsal does not run an agent, since a reader may ask for it. The list has no paths, and a
+ * node without any agent takes each name. */
+bool warnings_of_agents(struct remote *r, struct planned *p)
+{
+    const struct value *agents = NULL;
+
+    for (const struct step *s = p->plan.steps; s < p->plan.steps + p->plan.step_count; s++) {
+        struct remote_call call = {.method = "fence.agents", .params = TREE_MAP};
+        struct value agent = TREE_NIL;
+
+        if (strcmp(s->method, "fence.create") == 0 && value_get(&s->params, "properties") != NULL)
+            agent = tree_find(value_get(&s->params, "properties"), "agent");
+        if (agent.type != VALUE_STR || agent.str[0] == '/')
+            continue;
+        if (r->stale)
+            tree_put(r->arena, &call.params, "stale", tree_bool(true));
+        if (agents == NULL && !r->call(r, &call, r->arena, &agents))
+            return false;
+        if (agents->len > 0 && !is_listed(agents, agent.str))
+            add(r->arena, p, planned_object(r->arena, s->noun, s->name),
+                arena_printf(r->arena,
+                             "this node has no fence agent \"%s\": apply is refused unless "
+                             "another node has it",
+                             agent.str));
+    }
+    return true;
+}
+
+void warnings_take(struct remote *r, struct planned *p, const char *about, const char *text)
+{
+    const char *line = arena_printf(r->arena, "%s: %s", about, text);
+
+    if (tree_find_sorted(&p->foreseen, line).type != VALUE_NIL)
+        return;
+    tree_append(r->arena, &p->warnings, tree_text(line));
+    if (r->warn != NULL)
+        r->warn(r, line);
+}
