@@ -184,23 +184,26 @@ uint64_t condition_of(const struct planned *p, const struct step *step)
 }
 
 /* A change that comes between this look and the step is not lost: the step sets no setting, and the
- * group was not yet as the step leaves it. */
+ * group was not yet as the step leaves it. The stop of a resource takes its dependents along, so no
+ * resource of its group may have been changed. */
 bool condition_holds(struct remote *r, const struct planned *p, const struct step *step)
 {
     if (p->index == 0 || !step_is_about_state(step))
         return true;
+    const char *noun = step_is_stop(step) ? "group" : step->noun;
+    const char *name = step_is_stop(step) ? step->group : step->name;
     const struct value *object;
     struct arena a = {0};
-    bool ok = remote_get(r, step->noun, step->name, &a, &object);
+    bool ok = remote_get(r, noun, name, &a, &object);
     const char *cause = NULL;
 
-    if (ok && value_number(object, "changed_index") > find(p, step->noun, step->name)->index)
+    if (ok && value_number(object, "changed_index") > find(p, noun, name)->index)
         cause = "somebody has changed it since the plan was made";
     else if (ok &&
              value_number(object, "wanted_index") > find(p, "group", step->group)->wanted_index)
         cause = "its group has been started or stopped since the plan was made";
     if (cause != NULL)
-        r->refuse(r, planned_object(&a, step->noun, step->name), ERROR_REVISION_MISMATCH, cause,
+        r->refuse(r, planned_object(&a, noun, name), ERROR_REVISION_MISMATCH, cause,
                   "make the plan again, and look at it");
     arena_release(&a);
     return ok && cause == NULL;
@@ -212,7 +215,7 @@ static uint64_t in_epoch_of_plan(const struct planned *p, uint64_t index)
     return p->index >> TOKEN_INDEX_BITS << TOKEN_INDEX_BITS | index;
 }
 
-void planned_note_change(struct planned *p, const char *noun, const char *name, uint64_t index)
+static void note_change(struct planned *p, const char *noun, const char *name, uint64_t index)
 {
     struct expectation *e = p->index != 0 ? find(p, noun, name) : NULL;
 
@@ -220,13 +223,17 @@ void planned_note_change(struct planned *p, const char *noun, const char *name, 
         e->index = in_epoch_of_plan(p, index);
 }
 
+void planned_note_change(struct planned *p, const struct step *about, uint64_t index)
+{
+    note_change(p, about->noun, about->name, index);
+    if (about->group != NULL)
+        note_change(p, "group", about->group, index);
+}
+
 void conditions_follow(struct planned *p, const struct step *step, uint64_t index)
 {
     if (p->index != 0 && (step_is_about_state(step) || is_call(step, "group.create")))
         find(p, "group", step->group)->wanted_index = in_epoch_of_plan(p, index);
-    if (step_is_start(step) || step_is_stop(step))
-        return;
-    planned_note_change(p, step->noun, step->name, index);
-    if (step->group != NULL)
-        planned_note_change(p, "group", step->group, index);
+    if (!step_is_start(step) && !step_is_stop(step))
+        planned_note_change(p, step, index);
 }

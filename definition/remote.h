@@ -72,9 +72,9 @@ bool planned_make(struct remote *r, struct planned *p, bool deletes);
  * has changed its object since the plan was made; a start or stop also if somebody else has started
  * or stopped its group. */
 bool planned_apply(struct remote *r, struct planned *p);
-/* Note that the caller itself has changed an object of the plan, by the command `index`, so that
- * this change refuses no step. */
-void planned_note_change(struct planned *p, const char *noun, const char *name, uint64_t index);
+/* Note that the caller itself has changed the object of `about`, and so its group, by the command
+ * `index`, so that this change refuses no step. */
+void planned_note_change(struct planned *p, const struct step *about, uint64_t index);
 /* Return whether `step` starts or stops something, or sets whether that is wanted online. */
 bool step_is_about_state(const struct step *step);
 /* Wait for the end of the operations. Fails unless all resources are then online or offline as the

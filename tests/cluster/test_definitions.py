@@ -371,14 +371,8 @@ def test_what_happens_anyway_is_no_effect_of_a_step(site):
     site.run("group", "offline", "due", "--wait")
 
 
-@pytest.mark.parametrize("meanwhile, words", [
-    ([("group", "online", "--wait"), ("group", "offline", "--wait")], "started or stopped since"),
-    ([("group", "set", "Priority=low")], "somebody has changed it"),
-])
-def test_a_start_does_not_undo_what_others_did_while_apply_asked(site, tmp_path, meanwhile, words):
-    path = tmp_path / "asked.toml"
-    site.apply('group.asked.resource.asked.type = "dummy"')
-    path.write_text('[group.asked]\nstate = "online"\nresource.asked.type = "dummy"')
+def refusal_after_asking(site, path, meanwhile):
+    """Runs the commands `meanwhile` while `apply` waits for its answer."""
     ours, theirs = os.openpty()
     with open(ours, "r+b", buffering=0) as terminal, subprocess.Popen(
             [BIN / "holdfast", "--socket", site.cluster.socket("n1"), "apply", path],
@@ -388,12 +382,37 @@ def test_a_start_does_not_undo_what_others_did_while_apply_asked(site, tmp_path,
             shown = b""
             while b"[y/N]" not in shown:
                 shown += terminal.read(4096)
-            for noun, verb, argument in meanwhile:
-                site.run(noun, verb, "asked", argument)
+            for command in meanwhile:
+                site.run(*command)
         finally:
             terminal.write(b"y\n")
-        assert words in apply.stderr.read() and apply.wait() == 1
+        refusal = apply.stderr.read()
+        assert apply.wait() == 1
+        return refusal
+
+
+@pytest.mark.parametrize("meanwhile, words", [
+    ([("group", "online", "--wait"), ("group", "offline", "--wait")], "started or stopped since"),
+    ([("group", "set", "Priority=low")], "somebody has changed it"),
+])
+def test_a_start_does_not_undo_what_others_did_while_apply_asked(site, tmp_path, meanwhile, words):
+    path = tmp_path / "asked.toml"
+    site.apply('group.asked.resource.asked.type = "dummy"')
+    path.write_text('[group.asked]\nstate = "online"\nresource.asked.type = "dummy"')
+    assert words in refusal_after_asking(
+        site, path, [(noun, verb, "asked", argument) for noun, verb, argument in meanwhile])
     assert site.states("asked") == {"asked": "Offline"}
+
+
+def test_a_stop_does_not_take_along_what_has_come_to_need_it_while_apply_asked(site, tmp_path):
+    path = tmp_path / "needed.toml"
+    text = """[group.needed]\nstate = "online"
+        resource.above-it.type = "dummy"\nresource.below-it.type = "dummy"\n"""
+    site.apply(text)
+    path.write_text(text + 'resource.below-it.state = "offline"')
+    assert "group needed: somebody has changed it" in refusal_after_asking(
+        site, path, [("resource", "depend", "above-it", "--on", "below-it")])
+    assert set(site.states("needed").values()) == {"Online"}
 
 
 def test_a_plan_longer_than_one_rehearsal_is_rehearsed_whole(site):

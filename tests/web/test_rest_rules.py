@@ -238,6 +238,8 @@ def test_an_editor_does_not_start_what_was_stopped_meanwhile(api, kind):
     api.run("POST", path + "/offline")
     api.end_of(api("PUT", path, edited, 202, If_Match=api("GET", path).headers["ETag"]))
     assert api.get(path)["state"] == "Online"
+    stopped = {**edited, "persistent": "Offline"}
+    api.end_of(api("PUT", path, stopped, 202, If_Match=api("GET", path).headers["ETag"]))
 
 
 def test_an_editor_of_a_resource_does_not_undo_what_its_group_was_set_to(api):

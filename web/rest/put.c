@@ -58,8 +58,10 @@ static bool claim(struct rest *r, struct planned *p, const struct target *t)
 
     tree_put(r->arena, &params, "expect", (struct value){.type = VALUE_UINT, .uint = r->expect});
     const struct value *reply = rest_call(r, arena_printf(r->arena, "%s.set", t->noun), &params);
+    const struct step about = {.noun = t->noun, .name = t->name, .group = p->plan.steps->group};
+
     if (reply != NULL)
-        planned_note_change(p, t->noun, t->name, value_number(reply, "index"));
+        planned_note_change(p, &about, value_number(reply, "index"));
     return reply != NULL;
 }
 
