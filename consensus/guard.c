@@ -68,19 +68,6 @@ static int guard_set_vote(struct raft_io *io, raft_id server_id)
 
 /* ------------------------------------------------------ opening and closing */
 
-static void guard_tick(struct raft_io *io)
-{
-    struct guard *g = guard_of(io);
-    struct raft *r = io->data;
-    unsigned heartbeat_ms = r->heartbeat_timeout;
-
-    if (g->held || precedence_waits(&g->longest, r))
-        return;
-    raft_set_heartbeat_timeout(r, 0); /* Make all heartbeats due: see guard.h, 30. */
-    g->tick(io);
-    raft_set_heartbeat_timeout(r, heartbeat_ms);
-}
-
 static int guard_start(struct raft_io *io, unsigned msecs, raft_io_tick_cb tick,
                        raft_io_recv_cb recv)
 {

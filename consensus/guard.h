@@ -146,6 +146,12 @@
  *    a newer one meanwhile, it ignores the rejection (progress.c, progressMaybeDecrement), and
  *    waits for its time-out of 5 s. Nothing is committed for that long if the follower's vote is
  *    needed. Therefore such a rejection shortens the time-out, until the next snapshot is read.
+ * 33. When a snapshot's time-out has passed, a tick sends the snapshot again in place of a
+ *    heartbeat. If the first one is still on its way, the second is dropped, and the follower has
+ *    nothing to answer. The next tick takes that silence for another failure (timeout.c,
+ *    checkContactQuorum), and so on for an election time-out. A leader that needs this follower
+ *    may step down, and the transfer begins anew in the next term. Therefore the guard sends the
+ *    heartbeat that is left out.
  *
  * Loop thread only. */
 #ifndef HOLDFAST_CONSENSUS_GUARD_H

@@ -160,6 +160,7 @@ int guard_snapshot_get(struct raft_io *io, struct raft_io_snapshot_get *req,
     if (g->install_ms != 0)
         raft_set_install_snapshot_timeout(io->data, g->install_ms);
     g->install_ms = 0;
+    guard_note_get(g);
     *get = (struct guarded_get){.user = req, .cb = cb, .guard = g};
     get->req.data = get;
     *g->gets_tail = get;

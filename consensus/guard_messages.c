@@ -546,9 +546,10 @@ int guard_io_send(struct raft_io *io, struct raft_io_send *req, const struct raf
 
     if (g->sent != NULL)
         g->sent(message, g->sent_data);
-    if (message->type == RAFT_APPEND_ENTRIES)
-        return parts_send(g->original.send, io, req, message, cb);
-    return g->original.send(io, req, message, cb);
+    if (message->type != RAFT_APPEND_ENTRIES)
+        return g->original.send(io, req, message, cb);
+    guard_note_heartbeat(g, message->server_id);
+    return parts_send(g->original.send, io, req, message, cb);
 }
 
 int guard_send(struct guard *g, struct raft_io_send *req, const struct raft_message *message,

@@ -41,6 +41,7 @@ struct guard {
     void *data;
     raft_io_recv_cb recv;
     raft_io_tick_cb tick;
+    struct tick *ticking; /* Notes on the tick that raft is handling; NULL: none. */
     bool held;
     struct log_end longest; /* See guard_let_lead(). */
     bool is_stale;          /* The message being received is from a deposed leader. */
@@ -138,6 +139,14 @@ int guard_snapshot_get(struct raft_io *io, struct raft_io_snapshot_get *req,
 void guard_go_on_getting(struct guard *g, bool all);
 /* Have a leader send its snapshot again soon, if `result` shows that a follower lacks it. */
 void guard_hurry_snapshot(struct guard *g, const struct raft_append_entries_result *result);
+
+/* --------------------------------------------------------------- guard_tick.c */
+
+void guard_tick(struct raft_io *io);
+/* Note that raft sends server `id` an AppendEntries. */
+void guard_note_heartbeat(struct guard *g, raft_id id);
+/* Note that raft asks for a snapshot, for one of its followers. */
+void guard_note_get(struct guard *g);
 
 /* ------------------------------------------------------------- guard_commit.c */
 

@@ -6,6 +6,7 @@
 
 #include "base/memory.h"
 #include "consensus/consensus_private.h"
+#include "consensus/guard_private.h"
 #include "consensus/transport_private.h"
 #include "net/tls.h"
 #include "tests/consensus/world.h"
@@ -167,38 +168,90 @@ static void grow(struct world *w, size_t bytes)
     free(command);
 }
 
-/* The third node is needed for the majority while its snapshot comes. Each turn of the loop is
- * slow, and carries at most four pieces. */
+/* Begin to send the third node a large snapshot, and close the other follower, so that the third is
+ * needed for the majority. Returns the leader. */
+static struct node *begin_needed_snapshot(struct world *w)
+{
+    struct node *third = &w->nodes[2];
+
+    setup(w, 2);
+    grow(w, 10 << 20);
+    outrun(w);
+    struct node *leader = world_elect(w);
+    node_open(third);
+    RUN_UNTIL(w, third->consensus->transport->assembly.from != NULL);
+    struct node *other = &w->nodes[leader == &w->nodes[0] ? 1 : 0];
+    consensus_close(other->consensus, forget_closed, other);
+    return leader;
+}
+
+/* One turn of the loop carries at most four pieces. */
+static void step_slowly(struct world *w)
+{
+    usleep(45000);
+    world_step(w);
+    cr_assert_not_null(w->nodes[2].consensus->transport->assembly.from, "it is still on its way");
+}
+
+static void end_needed_snapshot(struct world *w, struct node *leader, uint64_t term)
+{
+    node_commit(leader, "with the third");
+    RUN_UNTIL(w, w->nodes[0].consensus == NULL || w->nodes[1].consensus == NULL);
+    cr_assert_eq(consensus_term(leader->consensus), term);
+    world_teardown(w);
+}
+
 Test(connections, a_snapshot_that_takes_long_is_read_once_and_the_leader_stays)
 {
     struct world w;
-    struct node *third = &w.nodes[2];
+    struct node *leader = begin_needed_snapshot(&w);
+    uint64_t term = consensus_term(leader->consensus), began_ms = uv_now(&w.loop);
 
-    setup(&w, 2);
-    grow(&w, 10 << 20);
-    outrun(&w);
-    struct node *leader = world_elect(&w);
-    uint64_t term = consensus_term(leader->consensus);
-    node_open(third);
-    const struct assembly *assembly = &third->consensus->transport->assembly;
-    RUN_UNTIL(&w, assembly->from != NULL);
-    struct node *other = &w.nodes[leader == &w.nodes[0] ? 1 : 0];
-    consensus_close(other->consensus, forget_closed, other);
     real_get = leader->consensus->io.snapshot_get;
     leader->consensus->io.snapshot_get = counted_get;
-    uint64_t began_ms = uv_now(&w.loop);
-    /* A rejection from before it began makes raft ask again, with each heartbeat until it is
-     * served. */
+    /* A rejection from before it began makes raft ask again. */
     for (unsigned quiet_turns = 0;
          quiet_turns < 8 || uv_now(&w.loop) - began_ms < 2 * w.election_ms + 100;) {
         reads = 0;
-        usleep(60000);
-        world_step(&w);
+        step_slowly(&w);
         quiet_turns = reads == 0 ? quiet_turns + 1 : 0;
-        cr_assert_not_null(assembly->from, "raft stops asking while the snapshot is on its way");
     }
-    node_commit(leader, "with the third");
-    RUN_UNTIL(&w, other->consensus == NULL);
-    cr_assert_eq(consensus_term(leader->consensus), term);
-    world_teardown(&w);
+    end_needed_snapshot(&w, leader, term);
+}
+
+static unsigned ticks, heartbeats_to_third;
+static raft_io_tick_cb real_tick;
+static int (*real_send)(struct raft_io *, struct raft_io_send *, const struct raft_message *,
+                        raft_io_send_cb);
+
+static int counted_send(struct raft_io *io, struct raft_io_send *req, const struct raft_message *m,
+                        raft_io_send_cb cb)
+{
+    heartbeats_to_third += m->type == RAFT_APPEND_ENTRIES && m->server_id == 3;
+    return real_send(io, req, m, cb);
+}
+
+static void counted_tick(struct raft_io *io)
+{
+    ticks++;
+    real_tick(io);
+}
+
+Test(connections, a_snapshot_that_outlasts_its_time_out_costs_no_heartbeat)
+{
+    struct world w;
+    struct node *leader = begin_needed_snapshot(&w);
+    uint64_t term = consensus_term(leader->consensus);
+    struct guard *guard = leader->consensus->guard;
+
+    real_tick = guard->tick;
+    guard->tick = counted_tick;
+    real_send = guard->original.send;
+    guard->original.send = counted_send;
+    while (ticks < 8) {
+        raft_set_install_snapshot_timeout(&leader->consensus->raft, w.election_ms / 2);
+        step_slowly(&w);
+    }
+    cr_assert_geq(heartbeats_to_third, ticks);
+    end_needed_snapshot(&w, leader, term);
 }
