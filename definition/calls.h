@@ -40,6 +40,10 @@ void warnings_foresee(struct arena *a, struct planned *p, const struct step *ste
  * cause. `effects` must have the answer's groups. */
 void warnings_of_starts(struct arena *a, struct planned *p, const struct value *answer,
                         uint32_t first);
+/* Add to `stopped` the resources that are stopped in `answer` of whatif.run. */
+void warnings_note_stops(struct arena *a, struct planned *p, const struct value *answer);
+/* Sort `stopped`, and add a warning for each whose stop no difference or effect shows. */
+void warnings_of_stops(struct arena *a, struct planned *p);
 /* Add one for each fence agent that the answering node lacks. */
 bool warnings_of_agents(struct remote *r, struct planned *p);
 /* Add and tell the warning that a step was answered with, unless it was foreseen. */

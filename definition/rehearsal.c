@@ -227,6 +227,7 @@ static bool rehearse_part(struct remote *r, struct planned *p, struct part *part
         ok = take_replies(r, p, part, answer);
         take_effects(r, p, answer);
         warnings_of_starts(r->arena, p, answer, first_warning);
+        warnings_note_stops(r->arena, p, answer);
     } else if (is_misjudged(part, part->refused)) {
         p->is_rehearsed = false;
         ok = true;
@@ -317,7 +318,7 @@ bool planned_rehearse(struct remote *r, struct planned *p, const struct cluster_
     struct part part;
     unsigned count;
 
-    p->effects = p->deferred = p->foreseen = TREE_MAP;
+    p->effects = p->deferred = p->foreseen = p->stopped = TREE_MAP;
     p->warnings = TREE_ARRAY;
     p->is_rehearsed = true;
     if (p->plan.step_count == 0)
@@ -334,5 +335,6 @@ bool planned_rehearse(struct remote *r, struct planned *p, const struct cluster_
     }
     tree_sort(&p->deferred);
     tree_sort(&p->foreseen);
+    warnings_of_stops(r->arena, p);
     return ok && warnings_of_agents(r, p);
 }

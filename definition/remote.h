@@ -49,6 +49,7 @@ struct planned {
     struct plan plan;
     struct value effects;  /* A sorted map of the groups that change, as whatif.run tells them. */
     struct value deferred; /* A sorted map of the resources whose changes wait for a start. */
+    struct value stopped; /* A sorted map from the resources that the steps stop to their groups. */
     struct value unstarted; /* A sorted map of the resources with SHORTFALL_NOT_STARTED. */
     struct value warnings;  /* An array of texts; planned_apply() may add more. */
     struct value foreseen;  /* Private to warnings.c. */

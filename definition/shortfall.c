@@ -21,6 +21,8 @@ void shortfalls_settle(struct arena *a, struct planned *p)
         else if (!goal->is_offline && goal->state != NULL && strcmp(goal->state, "Online") == 0 &&
                  tree_find_sorted(&p->deferred, goal->name).type != VALUE_NIL)
             goal->shortfall = SHORTFALL_NOT_RESTARTED;
+        if (tree_find_sorted(&p->stopped, goal->name).type != VALUE_NIL)
+            goal->shortfall = SHORTFALL_NONE;
     }
     tree_sort(&p->unstarted);
 }

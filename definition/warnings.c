@@ -1,5 +1,6 @@
-/* The warnings of a plan: those that its steps would be answered with, and those of starts that
- * cannot succeed. Each is told once, before the first step if it can be foreseen. */
+/* The warnings of a plan: those that its steps would be answered with, of starts that cannot
+ * succeed, and of stops that the definition does not ask for. Each is told once, before the first
+ * step if it can be foreseen. */
 #include <string.h>
 
 #include "base/error.h"
@@ -50,6 +51,49 @@ void warnings_of_starts(struct arena *a, struct planned *p, const struct value *
         const char *about = planned_object(a, "resource", tree_text_at(e, "name"));
         if (!is_told(p, first, about, tree_text_at(e, "text")))
             add(a, p, about, arena_printf(a, "it cannot come online: %s", tree_text_at(e, "text")));
+    }
+}
+
+void warnings_note_stops(struct arena *a, struct planned *p, const struct value *answer)
+{
+    struct value changes = tree_array_at(answer, "changes");
+
+    for (const struct value *e = changes.items; e < changes.items + changes.len; e++)
+        if (value_is_str(value_get(e, "object"), "resource") &&
+            value_is_str(value_get(e, "from"), "Online") &&
+            value_is_str(value_get(e, "cause"), "requested-offline"))
+            tree_put(a, &p->stopped, arena_printf(a, "%s", tree_text_at(e, "name")),
+                     tree_text(arena_printf(a, "%s", tree_text_at(e, "group"))));
+}
+
+/* Get a sorted map of the resources that are deleted, or that the definition wants offline. */
+static struct value meant_to_stop(struct arena *a, const struct plan *plan)
+{
+    struct value meant = TREE_MAP;
+
+    for (const struct goal *g = plan->goals; g < plan->goals + plan->goal_count; g++)
+        if (g->is_offline)
+            tree_put(a, &meant, g->name, tree_bool(true));
+    for (unsigned i = 0; i < plan->difference_count; i++)
+        if (plan->differences[i].kind == DIFFERENCE_DELETED && plan->differences[i].group != NULL)
+            tree_put(a, &meant, plan->differences[i].name, tree_bool(true));
+    tree_sort(&meant);
+    return meant;
+}
+
+void warnings_of_stops(struct arena *a, struct planned *p)
+{
+    struct value meant = meant_to_stop(a, &p->plan);
+
+    tree_sort(&p->stopped);
+    for (uint32_t i = 0; i < p->stopped.len; i++) {
+        const char *name = p->stopped.pairs[i].key.str;
+        struct value effect = tree_find_sorted(&p->effects, p->stopped.pairs[i].value.str);
+
+        if (tree_find_sorted(&meant, name).type == VALUE_NIL &&
+            !value_is_str(value_get(&effect, "state"), "Offline"))
+            add(a, p, planned_object(a, "resource", name),
+                "it runs, and is stopped: it needs one that is to be offline");
     }
 }
 

@@ -327,6 +327,20 @@ def test_waiting_tells_of_a_start_that_fails(site):
         assert [(u["name"], u["kind"]) for u in unmet] == [("f", "not-restarted")]
 
 
+def test_a_plan_names_what_is_stopped_only_for_want_of_another(site):
+    group = '[group.tree]\nstate = "online"\n'
+    site.apply(group + """resource.root.type = "dummy"\nresource.apart.type = "dummy"
+        resource.named.type = "dummy"\nresource.kept = {type = "dummy", needs = ["root"]}""")
+    text = group + """resource.root = {type = "dummy", state = "offline"}
+        resource.named = {type = "dummy", needs = ["root"], OnlineDelay = 1}"""
+    plan = site.plan(text)
+    assert plan["warnings"] == [f"resource {name}: it runs, and is stopped: it needs one that is "
+                                "to be offline" for name in ("kept", "named")]
+    assert not plan["unmet"]
+    site.run("apply", "-", "--wait", text=text)
+    assert [name for name, state in site.states("tree").items() if state == "Online"] == ["apart"]
+
+
 def test_a_plan_has_the_warnings_of_apply(site):
     site.apply('group.w0.resource.w0 = {type = "address", Address = "192.0.2.50"}')
     text = """group.w1.resource.w1 = {type = "address", Address = "192.0.2.50"}
