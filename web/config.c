@@ -219,7 +219,8 @@ uint32_t web_config_load(const char *path, FILE *errors, struct web_config *ret)
     if (l.file == NULL) {
         int error = errno;
 
-        complain(&l, "%s", strerror(error));
+        complain(&l, "%s%s", strerror(error),
+                 error == EACCES ? "; root's shell can open it: " WEB_AS_SERVICE : "");
         return error_from_errno(error);
     }
     for (unsigned i = 0; i < KEY_COUNT; i++)

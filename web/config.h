@@ -11,6 +11,9 @@
 
 enum { WEB_PORT = 7443 };
 
+/* For messages: how root runs the program as the unit does. */
+#define WEB_AS_SERVICE "runuser -u holdfast-web -- holdfast-web OPTION... --config - <FILE"
+
 /* All texts are owned. */
 struct web_config {
     char *node;                 /* [node] name. */

@@ -139,6 +139,15 @@ close_signals:
     return status;
 }
 
+/* Say so if a check is made with more rights than the service has. */
+static void warn_of_root(void)
+{
+    if (geteuid() == 0)
+        fputs("holdfast-web: root may read and run everything. To try the rights of the service:\n"
+              "  " WEB_AS_SERVICE "\n",
+              stderr);
+}
+
 /* The own certificate is not checked: that would make it, perhaps as the wrong user. */
 static int check(const struct web_config *config, const struct names *names)
 {
@@ -150,6 +159,7 @@ static int check(const struct web_config *config, const struct names *names)
         if (certificate == NULL)
             return EXIT_FAILURE;
         certificate_free(certificate);
+        warn_of_root();
     }
     printf("https://%s/\n", address_format(&config->listen, listen, sizeof listen));
     return EXIT_SUCCESS;
@@ -161,6 +171,8 @@ static int test_alerts(const struct web_config *config, const struct names *name
     bool good = alerts_test(&web);
 
     link_free(web.link);
+    if (good)
+        warn_of_root();
     return good ? EXIT_SUCCESS : EXIT_FAILURE;
 }
 

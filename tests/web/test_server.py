@@ -4,6 +4,8 @@ import contextlib
 import gzip
 import hashlib
 import http.client
+import os
+import re
 import signal
 import socket
 import ssl
@@ -79,6 +81,31 @@ def test_the_check_passes_where_a_start_finds_the_port_taken(alone):
     assert run(alone, "--check").stdout == f"{alone.url}/\n"
     second = run(alone)
     assert second.returncode == 1 and f"cannot listen on 127.0.0.1:{alone.port}" in second.stderr
+
+
+@pytest.mark.parametrize("manual, option", [("web", "--check"), ("alerts", "--test-alerts")])
+def test_the_manual_runs_it_without_the_right_to_read_its_file(alone, tmp_path, manual, option):
+    line = re.search(rf"runuser -u holdfast-web -- (.* {option}.*)",
+                     (TOP / f"docs/{manual}.md").read_text())[1]
+    file, program = tmp_path / "holdfast.conf", tmp_path / "alert.d/quiet"
+    file.write_text(f"[node]\nname = n1\nsocket = {alone.socket}\n"
+                    f"[web]\nalert_folder = {program.parent}\n")
+    program.parent.mkdir()
+    program.write_text("#!/bin/sh\n")
+    program.chmod(0o755)
+    unprivileged = ["setpriv", "--bounding-set=-all", "--inh-caps=-all"] * (os.geteuid() == 0)
+
+    def without_rights(*options, stdin=None):
+        return subprocess.run([*unprivileged, BIN / "holdfast-web", *options], stdin=stdin,
+                              text=True, capture_output=True, timeout=TIMEOUT_S, check=False)
+
+    with file.open() as opened:
+        file.chmod(0)
+        assert line.endswith(" </etc/holdfast/holdfast.conf")
+        done = without_rights(*line.split()[1:-1], stdin=opened)
+    assert done.returncode == 0, done.stderr
+    assert ("root may read" in done.stderr) == (os.geteuid() == 0 and manual == "alerts")
+    assert "--config - <FILE" in without_rights(option, "--config", file).stderr
 
 
 def test_the_own_certificate_has_the_names_and_the_logged_fingerprint(alone):
