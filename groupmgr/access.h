@@ -85,6 +85,9 @@ bool author_is_above_list(const struct author *who);
 enum access cluster_access(const struct cluster *c, const struct author *who);
 enum access cluster_access_if_secured(const struct cluster *c, const struct author *who);
 
+/* In an authorship, a guest's name is followed by this text, its inviter and ")". */
+#define AUTHOR_INVITED_BY " (invited by "
+
 struct author_text {
     char text[256];
 };

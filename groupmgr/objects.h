@@ -31,7 +31,7 @@ struct authorship {
     enum command_kind command;
     enum author_kind kind;
     uint32_t node;       /* The node that was called. */
-    const char *name;    /* By author_name(), or "a guest of ops". */
+    const char *name;    /* By author_name(), or "lisa (invited by ops)". */
     const char *address; /* NULL: the Unix socket. */
     uint8_t key[8];      /* The beginning of the author's key; all zero: none. */
 };

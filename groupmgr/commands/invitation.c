@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "base/duration.h"
 #include "base/shell_word.h"
 #include "groupmgr/commands/access.h"
 #include "groupmgr/commands/handlers.h"
@@ -128,7 +129,10 @@ uint32_t apply_invitation_create(struct cluster *c, const struct command *cmd, s
     }
     invitations_make_room(c);
     invitation_insert(c, &i);
-    access_event(c, CAUSE_INVITED, "%s, %s, for %u s", i.name, as[i.role], valid_s);
+    struct arena a = {0};
+    access_event(c, CAUSE_INVITED, "%s, %s, for %s", i.name, as[i.role],
+                 text_duration(&a, valid_ms));
+    arena_release(&a);
     return 0;
 }
 

@@ -30,7 +30,7 @@ static const struct authorship *keep(struct cluster *c, const struct authorship 
     return &r->by;
 }
 
-/* A guest's key has no name yet, so name the guest after the maker of its invitation. */
+/* A guest's key has no name yet, so name the guest as its invitation does. */
 static struct author_text name_of(const struct cluster *c, const struct command *cmd)
 {
     const struct invitation *i = NULL;
@@ -41,7 +41,8 @@ static struct author_text name_of(const struct cluster *c, const struct command 
     if (cmd->by.kind == AUTHOR_GUEST && cmd->kind == COMMAND_NODE_JOIN)
         i = cluster_invitation(c, &cmd->join.invitation);
     if (i == NULL || i->by_name == NULL ||
-        (size_t)snprintf(t.text, sizeof t.text, "a guest of %s", i->by_name) >= sizeof t.text)
+        (size_t)snprintf(t.text, sizeof t.text, "%s" AUTHOR_INVITED_BY "%s)", i->name,
+                         i->by_name) >= sizeof t.text)
         return author_name(c, &cmd->by);
     return t;
 }

@@ -17,9 +17,11 @@ void telling_add(struct telling *t, struct arena *a, const char *sentence)
 void telling_add_author(struct telling *t, const struct story *s, struct arena *a)
 {
     const char *name = s->by != NULL ? s->by->name : NULL;
+    const char *inviter =
+        name != NULL && s->by->kind == AUTHOR_GUEST ? strstr(name, AUTHOR_INVITED_BY) : NULL;
 
-    if (name != NULL && s->by->kind == AUTHOR_GUEST && scan_text(&name, "a guest of "))
-        telling_add(t, a, arena_printf(a, "Invited by %s", name));
+    if (inviter != NULL && scan_text(&inviter, AUTHOR_INVITED_BY))
+        telling_add(t, a, arena_printf(a, "Invited by %.*s", (int)strlen(inviter) - 1, inviter));
     else if (name != NULL)
         telling_add(t, a, arena_printf(a, "Asked for by %s", name));
 }

@@ -2,7 +2,6 @@
 #include <inttypes.h>
 #include <string.h>
 
-#include "base/duration.h"
 #include "base/scan.h"
 #include "node/stories/telling.h"
 
@@ -21,17 +20,16 @@ static const char *replaced(const char *text, const char *part, const char *othe
     return arena_printf(a, "%.*s%s%s", (int)(at - text), text, other, at + strlen(part));
 }
 
-/* `text` is "ops, to read, for 10800 s". */
+/* `text` is "ops, to read, for 3 h". */
 static struct change of_invitation(const char *text, struct arena *a)
 {
     const char *end = strrchr(text, ','), *rest = end;
-    uint64_t valid_s;
 
-    if (end == NULL || !scan_text(&rest, ", for ") || !scan_u64(&rest, &valid_s))
+    if (end == NULL || !scan_text(&rest, ", for "))
         return (struct change){"An invitation was made", text};
     return (struct change){
         replaced(arena_printf(a, "%.*s", (int)(end - text), text), ",", " was invited", a),
-        arena_printf(a, "The invitation holds for %s", text_duration(a, 1000 * valid_s))};
+        arena_printf(a, "The invitation holds for %s", rest)};
 }
 
 /* `text` is "for ops", or "for ops: there is a new one". */
