@@ -48,7 +48,7 @@ ERROR_ENTRY(120, ERROR_CALL_NOT_IMPLEMENTED, "this call is not implemented", "")
 ERROR_ENTRY(121, ERROR_SEM_TIMEOUT, "the wait took longer than it may", "")
 ERROR_ENTRY(122, ERROR_INSUFFICIENT_BUFFER, "the buffer is too small", "")
 ERROR_ENTRY(123, ERROR_INVALID_NAME, "the name is not valid",
-            "use 1 to 255 bytes of UTF-8 without control characters, not only blanks")
+            "choose another name; none may be blank, have control characters or exceed 255 bytes")
 ERROR_ENTRY(126, ERROR_MOD_NOT_FOUND, "the library was not found", "")
 ERROR_ENTRY(127, ERROR_PROC_NOT_FOUND, "the function was not found", "")
 ERROR_ENTRY(145, ERROR_DIR_NOT_EMPTY, "it is not empty",

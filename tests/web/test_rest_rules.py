@@ -71,6 +71,8 @@ def gated(name, gate):
     ("PUT", "/groups/g", {"persistent": "absent"}, 400, "Offline"),
     ("PUT", "/groups/g", {"properties": {"state": "absent"}}, 400, "no property `state`"),
     ("PUT", "/groups/g", {"properties": {"Priorty": 1}}, 400, "`Priority`"),
+    ("POST", "/groups", {"name": "g", "properties": {"Priorty": 1}}, 400, "mean `Priority`"),
+    ("PATCH", "/nodes/n1", {"properties": {"Descripton": "x"}}, 400, "mean `Description`"),
     ("PUT", "/groups/g", {"resources": [7]}, 400, "`name`"),
     ("PUT", "/groups/g?delete=true", {}, 400, "needs `resources`"),
     ("PUT", "/resources/r", process(), 400, "needs `group`"),

@@ -3,6 +3,7 @@
 #include <inttypes.h>
 
 #include "base/error.h"
+#include "base/nearest.h"
 #include "base/secret.h"
 #include "definition/property.h"
 #include "resources/types/types.h"
@@ -44,6 +45,23 @@ static bool take_number(struct rest *r, const struct property_info *info, struct
     return true;
 }
 
+/* Refuse `name`, which is no property, if one is spelled nearly so. The daemon refuses the others,
+ * or takes them: a fence device has any parameter, and an agent may have got new ones. */
+static bool check_unknown(struct rest *r, const char *noun, const struct type *type,
+                          const char *name)
+{
+    struct nearest n = {.word = name};
+    struct property_info info;
+
+    if (strcmp(noun, "fence") == 0 ||
+        (strcmp(noun, "resource") == 0 && (type == NULL || type_is_member(type->name))))
+        return true;
+    for (unsigned i = 0; property_at(noun, type, i, &info); i++)
+        nearest_take(info.name, &n);
+    return n.best == NULL || REST_REFUSE(r, "the %s has no property `%.80s`%s", noun, name,
+                                         nearest_text(r->arena, &n));
+}
+
 bool rest_decode_properties(struct rest *r, const struct method *m, const struct value *params,
                             struct value *properties)
 {
@@ -62,6 +80,8 @@ bool rest_decode_properties(struct rest *r, const struct method *m, const struct
             may_have_type = false;
         }
         is_known = is_known || (type != NULL && property_find(noun, type, p.key.str, &info));
+        if (!is_known && !check_unknown(r, noun, type, p.key.str))
+            return false;
         if (is_known && info.kind == SETTING_DWORD && !take_number(r, &info, &p.value))
             return false;
         tree_put(r->arena, &decoded, p.key.str, p.value);
