@@ -349,7 +349,7 @@ static const struct {
     [PLACEMENT_ANTI_AFFINITY] = {"anti-affinity", "has more groups to keep away from"},
     [PLACEMENT_AVOIDED] = {"avoided", "is to be avoided"},
     [PLACEMENT_LESS_PREFERRED] = {"less-preferred", "is less preferred"},
-    [PLACEMENT_NOT_DEFAULT_OWNER] = {"not-default-owner", "is not its default owner"},
+    [PLACEMENT_NOT_DEFAULT_OWNER] = {"not-default-owner", "is not where somebody wanted it last"},
     [PLACEMENT_SITE] = {"site", "is in another site"},
     [PLACEMENT_ANTI_AFFINITY_RACK] = {"anti-affinity-rack",
                                       "has more groups to keep away from in its rack"},

@@ -239,7 +239,7 @@ static void find_pause(const struct finder *f, const struct member_facts *m, con
                                : "It keeps what it runs, and is given no groups";
         if (n->drain == DRAIN_COMPLETED && is_idle)
             item->title = arena_printf(f->a, "%s is drained", n->name);
-        item->since_ms = n->since_ms;
+        item->since_ms = standing_node_since_ms(n);
         item->advice = arena_printf(f->a, "`holdfast node resume %s`", n->name);
     }
     if (n->drain == DRAIN_FAILED) {

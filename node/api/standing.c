@@ -119,6 +119,15 @@ bool standing_runs_nothing(const struct cluster *c, const struct node *n)
     return true;
 }
 
+uint64_t standing_node_since_ms(const struct node *n)
+{
+    if (n->state != NODE_PAUSED || n->leaving)
+        return n->since_ms;
+    if (n->asked != NULL && n->asked->command == COMMAND_NODE_PAUSE)
+        return n->asked->stamp_ms;
+    return n->drain != DRAIN_NOT_INITIATED ? n->drain_why.stamp_ms : n->since_ms;
+}
+
 struct standing standing_of_node(const struct cluster *c, const struct node *n)
 {
     if (n->fencing.state == FENCING_UNDER_WAY)
@@ -138,7 +147,7 @@ struct standing standing_of_node(const struct cluster *c, const struct node *n)
     if (n->log != LOG_CURRENT || n->disk_low)
         return (struct standing){SIGN_WARNING, "disk full or slow"};
     if (n->state == NODE_PAUSED && n->drain == DRAIN_COMPLETED && standing_runs_nothing(c, n))
-        return (struct standing){SIGN_OFF, "drained: runs nothing"};
+        return (struct standing){SIGN_OFF, "drained"};
     if (n->state == NODE_PAUSED)
         return (struct standing){n->drain == DRAIN_FAILED ? SIGN_WARNING : SIGN_OFF, "Paused"};
     return (struct standing){SIGN_OK, "Up"};

@@ -22,6 +22,8 @@ bool standing_is_off_as_planned(const struct node *n);
 /* Return whether all groups of `n` are Offline. A completed drain does not tell: the move of an
  * earlier drain may fail later, and bring its group back. */
 bool standing_runs_nothing(const struct cluster *c, const struct node *n);
+/* Get since when `n` stands as it does. A pause or drain outlasts a reboot, and so does its age. */
+uint64_t standing_node_since_ms(const struct node *n);
 /* Only for a cluster with a quorum. */
 struct standing standing_of_node(const struct cluster *c, const struct node *n);
 

@@ -279,7 +279,7 @@ static void write_cards(const struct overview *o, uint32_t leader, struct sink *
         sink_kv_str(s, "name", card->name);
         sink_kv_str(s, "mark", sign_name(card->standing.sign));
         sink_kv_str(s, "word", card->standing.word);
-        sink_kv_uint(s, "since_ms", n != NULL && o->facts.quorum ? n->since_ms : 0);
+        sink_kv_uint(s, "since_ms", n != NULL && o->facts.quorum ? standing_node_since_ms(n) : 0);
         sink_kv_bool(s, "leader", card->id == leader);
         sink_kv_bool(s, "witness", n != NULL && n->witness);
         sink_kv_bool(s, "paused", n != NULL && n->paused);

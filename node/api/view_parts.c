@@ -222,6 +222,24 @@ const struct resource *view_failed_resource(const struct group *g)
     return NULL;
 }
 
+/* Get the words for a cause that lasts only as long as the group's operation, once that is over;
+ * NULL: the usual words fit at any time. */
+static const char *past_cause_text(enum cause cause)
+{
+    switch (cause) {
+    case CAUSE_DRAIN:
+        return "@ was drained";
+    case CAUSE_NODE_LEAVING:
+        return "@ was about to stop";
+    case CAUSE_FAILBACK:
+        return "it went back to a node that it prefers, or was drained from";
+    case CAUSE_RETURNED:
+        return "the move failed: it went back to where it was";
+    default:
+        return NULL;
+    }
+}
+
 const char *view_group_cause(const struct view *v, const struct group *g, const struct why *why,
                              const char *state, struct phrase *ret)
 {
@@ -241,7 +259,11 @@ const char *view_group_cause(const struct view *v, const struct group *g, const 
                               .node =
                                   view_node_name(v, group_cause_node(g, why->cause, why->index)),
                               .resource = r != NULL ? r->name : NULL};
+    const struct operation *op = &g->operation;
+    const char *past = past_cause_text(said.cause);
 
+    if (past != NULL && (!operation_runs(op) || why->stamp_ms < op->since_ms))
+        return phrase_fill(past, said.node, NULL, ret);
     return view_cause_text(&said, ret);
 }
 

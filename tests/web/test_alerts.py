@@ -188,6 +188,14 @@ def test_planned_maintenance_is_one_warning_and_no_lost_daemon(cluster, box):
     with tellers(box, cluster, ("n1", "n2")) as webs:
         cluster.cli("n1", "node", "pause", "n2", "--drain", "--wait")
         wait_for((webs["n2"].dir / "drained").exists)
+
+        def drained_since():
+            seen = webs["n1"].get("/api/v1/overview").json
+            return seen.get("nodes") and seen["nodes"][1]["word"] == "drained" and (
+                seen["nodes"][1]["since_ms"],
+                [item["since_ms"] for item in seen["attention"] if item["kind"] == "node-paused"])
+
+        since = wait_for(drained_since)
         cluster.script("stop", "n2")
         try:
             webs["n2"].stop()  # As in an upgrade of the package.
@@ -198,7 +206,9 @@ def test_planned_maintenance_is_one_warning_and_no_lost_daemon(cluster, box):
             assert "It is off for maintenance" in cluster.cli("n1", "why", "n2").stdout
         finally:
             cluster.script("start", "n2")
+            since_after_reboot = wait_for(drained_since)
             wait_for(lambda: cluster.cli("n1", "node", "resume", "n2", check=False).returncode == 0)
+        assert since_after_reboot == since
         box.wait(kind="node-off", state="ends")
         wait_for(lambda: not (webs["n2"].dir / "drained").exists())
     assert not box.told(kind="daemon-gone", node="n2") and not box.told(kind="node-down")

@@ -183,7 +183,10 @@ class Tour(Visitor):
         self.confirm("Drain n3 for maintenance", "files Partly online on n3 Partly online on",
                      "yes, for about", "holdfast node pause n3 --drain", outcome="n3 is drained")
         self.client.change("resource.delete", name="spare")
-        page.wait_text("drained: runs nothing", "It takes no groups", within=card("n3"))
+        page.wait_text("drained for ", "It takes no groups", within=card("n3"))
+        page.press("files", within="#places")
+        page.wait_text("because n3 was drained", within=DIALOG)
+        self.close_dialogs()
         page.press("mail", within="#places")
         page.press("Move…")
         Select(page.element(f"{DIALOG} select")).select_by_value("n3")
@@ -198,6 +201,9 @@ class Tour(Visitor):
         self.tick_all("node resume n3 --failback now")
         self.confirm("Resume n3")
         self.see("files", "n3")
+        page.press("files", within="#places")
+        page.wait_text("It is on n3 because it went back", within=DIALOG)
+        self.close_dialogs()
 
     def watches_the_owner_die(self):
         page = self.page
@@ -282,6 +288,7 @@ class Tour(Visitor):
         page.wait_text("Done: mail is Online", within="#outcomes")
         self.cluster.script("kill", "n3")
         self.assert_nothing_runs("There is no majority")
+        page.wait_text("How it stands now is not known", within="#outcomes")
         page.press("Dismiss", within="#outcomes")
         page.press("mail", within="#places")
         page.wait_text("was Online on n2", within=DIALOG)

@@ -58,16 +58,30 @@ SEND_ORDERS_TWICE = """const once = window.fetch;
 
 
 @pytest.fixture(scope="module")
-def cluster():
+def empty():
     with WebCluster(1) as made:
-        crowd(made, GROUPS)
         yield made
 
 
 @pytest.fixture(scope="module")
-def page(cluster):
+def page(empty):
     with Browser() as browser:
         yield browser
+
+
+@pytest.fixture(scope="module")
+def first_sight(empty, page):
+    """What the page says before the cluster has a group."""
+    page.open(empty.web("n1"))
+    page.wait_text("All is well", "No group is here", "The cluster was founded")
+    page.check()
+    return page.text()
+
+
+@pytest.fixture(scope="module")
+def cluster(empty, first_sight):
+    crowd(empty, GROUPS)
+    return empty
 
 
 @pytest.fixture(autouse=True)
@@ -87,6 +101,13 @@ def buttons_of(page, name):
     labels = page.text(f"{DIALOG} .buttons button")
     page.press("Close")
     return labels
+
+
+def test_an_empty_cluster_says_how_groups_are_made(first_sight, cluster, page):
+    assert "holdfast group create" in first_sight and "holdfast apply FILE" in first_sight
+    assert "Earlier…" not in first_sight
+    page.open(cluster.web("n1"))
+    assert "no group yet" not in page.wait_text("All is well")
 
 
 def test_a_visitor_logs_in_and_gets_the_buttons_of_the_role(cluster, page):
@@ -246,3 +267,11 @@ def test_more_tabs_than_a_browser_has_connections(cluster, page):
         page.driver.switch_to.window(handle)
         page.driver.close()
     page.driver.switch_to.window(first)
+
+
+def test_only_rules_that_count_groups_show_numbers(cluster, page):
+    page.open(cluster.web("n1"))
+    views = page.run("""return import('./parts.js').then(parts => [...arguments].map(rule =>
+        JSON.stringify(parts.candidateTable([{node: 'a', rule, text: 'x', value: 1, best: 0}]))))
+        """, "more-loaded", "not-default-owner", "site", "higher-id")
+    assert ["1 against 0" in view for view in views] == [True, False, False, False]

@@ -81,10 +81,12 @@ function current(outcome) {
             (now.group.since_ms ?? 0) <= doneMs))
         return outcome;
     const { word, mark: shape } = now.group;
+    const news = shown().quorum === false || shape === 'unknown' ?
+        'How it stands now is not known' : `Since then: ${word} on ${now.where}`;
     return {
         ...outcome,
         mark: shape === 'critical' || shape === 'warning' ? shape : 'notice',
-        text: `That was done at ${timeOfDay(doneMs)}. Since then: ${word} on ${now.where}`,
+        text: `That was done at ${timeOfDay(doneMs)}. ${news}`,
     };
 }
 

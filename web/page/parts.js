@@ -93,6 +93,9 @@ export const cutTable = (titles, items, row, most = 100) => [
     items.length > most && h('p.quiet', {}, `And ${items.length - most} more.`),
 ];
 
+/** The rules of placement whose numbers count groups. Other numbers add nothing to the text. */
+const COUNTING_RULES = ['anti-affinity', 'anti-affinity-rack', 'anti-affinity-site', 'affinity', 'more-loaded'];
+
 /** @type {(candidates?: Candidate[]) => View} */
 export function candidateTable(candidates) {
     /** @type {(c: Candidate) => View[]} */
@@ -100,8 +103,7 @@ export function candidateTable(candidates) {
         c.node,
         [
             c.rule === 'chosen' ? h('strong', {}, c.text) : c.text,
-            // The numbers of a preference are places in a list, and say no more than the text.
-            c.value !== c.best && c.rule !== 'less-preferred' &&
+            COUNTING_RULES.includes(c.rule ?? '') &&
             h('span.quiet', {}, ` (${c.value} against ${c.best})`),
         ],
     ];

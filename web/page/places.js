@@ -1,8 +1,8 @@
 // The third question: what runs where? A card for each node, always in the same place.
-import { age } from './clock.js';
+import { lasting } from './clock.js';
 import { h } from './dom.js';
 import { groupsView } from './groups.js';
-import { button, counted, mark } from './parts.js';
+import { button, counted, mark, note, prose } from './parts.js';
 import { showNodeLoss } from './rehearsal.js';
 import { isLive, state } from './state.js';
 import { maintenanceButton, showNode } from './why_node.js';
@@ -13,6 +13,10 @@ const ROWS_UP_TO_GROUPS = 60;
 const ROWS_UP_TO_NODES = 6;
 const SMALL_TILES_FROM_GROUPS = 1000;
 
+const FIRST_GROUP = 'There is no group yet. Groups are made in a shell on a node: with ' +
+    '`holdfast group create NAME` and `holdfast resource create`, or from a file with ' +
+    '`holdfast apply FILE`. This page then starts, moves and explains them.';
+
 /** n2 comes before n10. */
 const byName = new Intl.Collator('en', { numeric: true });
 
@@ -22,7 +26,7 @@ const isAway = node => !!node.down || node.mark === 'critical' || node.mark === 
 /** @type {(node: NodeBrief) => string} */
 function summary(node) {
     const holds = node.witness ? 'witness' : counted(node.groups?.length ?? 0, 'group');
-    const words = node.mark === 'ok' ? holds : `${node.word ?? ''} ${age(node.since_ms)}`;
+    const words = node.mark === 'ok' ? holds : `${node.word ?? ''}${lasting(node.since_ms)}`;
 
     return node.leader ? `${words} · leads` : words;
 }
@@ -73,8 +77,12 @@ export function placesView({ nodes, unplaced }) {
     const size = count >= SMALL_TILES_FROM_GROUPS ? 'huge' : asTiles ? 'large' : 'small';
     const ordered = [...nodes ?? []].sort((a, b) => byName.compare(a.name, b.name));
 
-    return h('ul.nodes', { 'data-size': size }, ordered.map(node => nodeCard(node, asTiles)),
-        unplaced?.length && unplacedCard(unplaced, asTiles));
+    return [
+        count === 0 && isLive() && note('notice', prose(FIRST_GROUP)),
+        h('ul.nodes', { 'key': 'nodes', 'data-size': size },
+            ordered.map(node => nodeCard(node, asTiles)),
+            unplaced?.length && unplacedCard(unplaced, asTiles)),
+    ];
 }
 
 /** @type {(overview: Overview) => View} */

@@ -11,6 +11,8 @@ import { effectText, showStory } from './story.js';
 
 const EFFECTS_SHOWN = 4;
 const PAGE = 20;
+/** The overview has so many stories, unless the node keeps fewer. */
+const NEWEST = 10;
 
 /** @type {Story[]} Once "Earlier…" was used: all that is listed, so that no gap opens later. */
 let kept = [];
@@ -78,7 +80,8 @@ export function storiesView({ stories }) {
         present = state.atMs === null && !isSilent();
     return [
         h('ol.stack', {}, all.map(storyView)),
-        present && !end.reached && button('Earlier…', () => fetchEarlier(all), 'link more'),
+        present && all.length >= NEWEST && !end.reached &&
+        button('Earlier…', () => fetchEarlier(all), 'link more'),
         present && end.text && h('p.quiet.more', {}, end.text),
     ];
 }

@@ -84,10 +84,12 @@ function body(answer) {
         return null;
     // The item of a node that is lost tells the cause already, and for how long it was silent.
     const isLost = node.state === 'Down' && node.lapse?.down_index === node.why?.index;
+    // The overview knows the age of a pause that has outlasted a reboot.
+    const sinceMs = shown().nodes?.find(n => n.name === node.name)?.since_ms || node.since_ms;
     const isPlain = isLost || PLAIN_CAUSES.includes(node.why?.cause ?? '');
     return [
         oldNote(answer),
-        h('p', {}, stateWord(answer, node.state), !isOld(answer) && lasting(node.since_ms), '.',
+        h('p', {}, stateWord(answer, node.state), !isOld(answer) && lasting(sinceMs), '.',
             !isOld(answer) && standingView(node)),
         !isOld(answer) && !isPlain && because(`It is ${node.state}`, node.why),
         itemNotes(shown(), item => item.object === 'node' && !TOLD.includes(item.kind ?? ''),
