@@ -10,7 +10,7 @@ struct group_plan {
     const struct entry *have; /* For a new group: one as it is when it has been created. */
     bool changes_state;
     bool as_a_whole; /* One operation of the group changes the state of all resources. */
-    bool has_late_needs;
+    bool has_late_needs, has_starts;
 };
 
 static const struct entry *present_resource(const struct group_plan *g, const struct entry *want)
@@ -108,13 +108,22 @@ static void plan_needs(struct group_plan *g, const struct entry *want, const str
 
 /* ---------------------------------------------------------- wanted states */
 
+/* A resource that is new, or was never started, is wanted as its group is. The start of another one
+ * may move the group, and a group that arrives starts all that is wanted. */
+static bool must_hold_back(const struct group_plan *g, const struct entry *want,
+                           const struct entry *have)
+{
+    return want->state == WANTED_OFFLINE && g->have->state == WANTED_ONLINE &&
+           (have == NULL || (have->is_unstarted && g->has_starts));
+}
+
 /* Get the state that the cluster wants of a resource after the operations of plan_states(). */
 static enum wanted state_after_operations(const struct group_plan *g, const struct entry *want,
                                           const struct entry *have)
 {
     if (g->changes_state)
         return g->want->state;
-    if (must_stop(want, have))
+    if (must_stop(want, have) || must_hold_back(g, want, have))
         return WANTED_OFFLINE;
     if (must_start(want, have))
         return WANTED_ONLINE;
@@ -233,6 +242,9 @@ static bool plan_resource(struct group_plan *g, const struct entry *want)
         tree_put(p->arena, planner_step(p, PHASE_SETTINGS, "resource.set", want), "properties",
                  properties);
     }
+    if (must_hold_back(g, want, have))
+        tree_put(p->arena, planner_step(p, PHASE_SETTINGS, "resource.set", want), "persistent",
+                 tree_bool(false));
     if (planner_compare(p, &settings, "possible", have != NULL ? have->owners : TREE_NIL,
                         want->owners))
         plan_possible(g, want);
@@ -320,8 +332,12 @@ bool planner_group(struct planner *p, const struct entry *want)
     }
     g.changes_state = want->state != WANTED_AS_IS && want->state != g.have->state;
     g.as_a_whole = g.changes_state;
-    for (unsigned i = 0; i < want->resources.count; i++)
-        g.as_a_whole &= want->resources.items[i].state == want->state;
+    for (unsigned i = 0; i < want->resources.count; i++) {
+        const struct entry *r = &want->resources.items[i];
+
+        g.as_a_whole &= r->state == want->state;
+        g.has_starts |= must_start(r, present_resource(&g, r));
+    }
     if (!plan_settings(&g, have))
         return false;
     for (unsigned i = 0; i < want->resources.count; i++)

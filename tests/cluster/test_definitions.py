@@ -341,6 +341,18 @@ def test_a_plan_names_what_is_stopped_only_for_want_of_another(site):
     assert [name for name, state in site.states("tree").items() if state == "Online"] == ["apart"]
 
 
+def test_a_new_resource_that_is_to_be_offline_is_not_started_when_its_group_moves(site):
+    text = '[group.idle]\nstate = "online"\nresource.first = {type = "dummy", state = "%s"}\n'
+    site.apply(text % "offline")
+    site.change("resource.create", name="unstarted", group="idle", type="dummy")
+    other = "n2" if site.client.group("idle")["owner"] == "n1" else "n1"
+    site.apply(text % "online" + f"""preferred = ["{other}"]
+        resource.unstarted = {{type = "dummy", state = "offline"}}
+        resource.never = {{type = "dummy", state = "offline", possible = ["{other}"]}}""")
+    assert site.client.group("idle")["owner"] == other
+    assert site.states("idle") == {"first": "Online", "unstarted": "Offline", "never": "Offline"}
+
+
 def test_a_plan_has_the_warnings_of_apply(site):
     site.apply('group.w0.resource.w0 = {type = "address", Address = "192.0.2.50"}')
     text = """group.w1.resource.w1 = {type = "address", Address = "192.0.2.50"}
