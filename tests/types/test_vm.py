@@ -211,7 +211,8 @@ def test_a_guest_that_cannot_be_stopped_as_asked_runs_on(nodes, new_vm):
     assert "cannot migrate the guest to n2" in said
     vm.press(vm.n1, "i")
     wait_for(lambda: "ignoring" in vm.console(), "it ignores the power button")
-    assert "has not shut down within 300 ms" in vm.refuses("offline", instruction="shut-down")
+    said = vm.refuses("offline", instruction="shut-down")
+    assert "has not shut down within 300 ms, its StopTimeout" in said
     assert vm.states() == []
     vm.set("StatePath=")
     assert "without StatePath" in vm.refuses("offline", instruction="save")

@@ -71,7 +71,8 @@ static enum driver_outcome shut_down(struct guest *g, bool by_force, const char 
     if (qemu_has_ended(&g->qemu, 0))
         return driver_say(DRIVER_DONE, 0, "shut down%s", remark);
     why = asked ? arena_printf(&g->driver->call,
-                               "the guest has not shut down within %" PRIu32 " ms", limit_ms)
+                               "the guest has not shut down within %" PRIu32 " ms, its StopTimeout",
+                               limit_ms)
                 : arena_printf(&g->driver->call, "cannot ask the guest to shut down: %s", error);
     if (by_force)
         return turn_off(g, arena_printf(&g->driver->call, "turned off: %s%s", why, remark));
