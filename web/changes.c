@@ -35,6 +35,7 @@ static void publish(struct changes *c, struct change next)
     pthread_mutex_lock(&c->lock);
     bool news = !c->stopped && (next.daemon != c->now.daemon || c->now.serial == 0);
     next.serial = c->now.serial + 1;
+    next.losses = c->now.losses + (c->now.daemon && !next.daemon);
     c->now = next;
     pthread_cond_broadcast(&c->changed);
     pthread_mutex_unlock(&c->lock);

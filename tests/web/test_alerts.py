@@ -367,3 +367,34 @@ def test_an_entry_of_the_ledger_that_is_no_message_does_no_harm(cluster, box, le
     with box.web(cluster, "n1"), failed(cluster, "beside"):
         box.wait(names=["beside"])
         box.wait(state="ends", title=None)
+
+
+@pytest.mark.skipif(not os.environ.get("HOLDFAST_TEST_LONG"), reason="long: make test-web")
+def test_a_node_that_forgets_what_another_has_told_does_not_end_that(box):
+    """Only the daemons that run at that time hear why another one cannot start."""
+    box.program("note", box.note)
+    with WebCluster(lease_ms=None) as cluster, tellers(box, cluster, ("n1",)):
+        member = cluster.dir / "n2" / "member"
+        cluster.cli("n1", "node", "pause", "n2", "--drain", "--wait")
+        cluster.script("stop", "n2")
+        intact = member.read_bytes()
+        member.write_text("?")
+        cluster.script("start", "n2", check=False)
+        box.wait(kind="node-trouble")
+        wait_for(lambda: cluster.json("n3", "node", "show", "n2")["trouble"])
+        with box.web(cluster, "n3"):
+            with failed(cluster, "before"):
+                box.wait(names=["before"])
+            box.wait(names=["before"], state="ends")
+            cluster.script("kill", "n3")
+            box.wait(kind="daemon-gone", node="n3")
+            cluster.script("start", "n3")
+            box.wait(kind="daemon-gone", node="n3", state="ends")
+            with failed(cluster, "after"):
+                box.wait(names=["after"])
+            box.wait(names=["after"], state="ends")
+            assert sorted((m["kind"], m["state"]) for m in box.told(names=["n2"])) == [
+                ("node-off", "begins"), ("node-trouble", "begins")]
+            member.write_bytes(intact)
+            cluster.script("start", "n2")
+            box.wait(kind="node-trouble", state="ends")

@@ -17,6 +17,7 @@
 #include "web/alerts/look.h"
 #include "web/alerts/programs.h"
 #include "web/alerts/schedule.h"
+#include "web/changes.h"
 #include "web/config.h"
 #include "web/file.h"
 
@@ -43,6 +44,7 @@ struct alerts {
     char *told_path, *drained_path;
     bool has_drained_file;
     uint64_t turn_number, turn_since_ms; /* The last turn that was read, and when first. */
+    uint64_t daemon_losses;
     char *complaint;                     /* The last one in the log. */
 };
 
@@ -246,6 +248,18 @@ static void keep_drained(struct alerts *a)
         unlink(a->drained_path);
 }
 
+/* A daemon that has started anew lacks what the former one had heard of other nodes. Its silence
+ * about such an item is no end. */
+static void note_daemon(struct alerts *a)
+{
+    struct change now = {0};
+
+    if (!changes_wait(a->web->changes, 0, &now) || now.losses == a->daemon_losses)
+        return;
+    a->daemon_losses = now.losses;
+    schedule_forget_sights(&a->schedule);
+}
+
 /* Return whether an alert was tried, so that another may be due. */
 static bool round_run(struct round *r)
 {
@@ -254,6 +268,7 @@ static bool round_run(struct round *r)
 
     if (r->programs.count == 0)
         return false;
+    note_daemon(a);
     look_take(a->web, &a->memory, &r->arena, &r->look);
     read_told(r);
     keep_drained(a);

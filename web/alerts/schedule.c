@@ -11,7 +11,7 @@ enum { RETRY_MS_MIN = 1000 };
 struct concern {
     char *key;
     bool is_present;   /* In the last sight that could tell. */
-    bool has_seen;     /* Present at some time since this concern was made. */
+    bool has_seen;     /* Present at some time since this concern was made, and not forgotten. */
     bool is_listed;    /* Among the items of the sight at hand. */
     uint64_t due_ms;   /* The earliest time for an alert about the item. */
     uint64_t retry_ms; /* The last wait after a failure; 0: none. */
@@ -52,7 +52,6 @@ static void concern_turn(const struct schedule *s, struct concern *c, bool is_pr
     if (c->is_present == is_present)
         return;
     c->is_present = is_present;
-    c->has_seen = true;
     c->due_ms = now_ms + s->delay_ms;
     c->retry_ms = 0;
 }
@@ -71,7 +70,7 @@ static void note_items(struct schedule *s, const struct sight *sight)
         const char *key = tree_text_at(&sight->items.items[i], "key");
         struct concern *c = concern_get(s, key, sight->now_ms);
 
-        c->is_listed = true;
+        c->is_listed = c->has_seen = true;
         concern_turn(s, c, true, sight->now_ms);
     }
     for (uint32_t i = 0; i < sight->told.len; i++)
@@ -122,6 +121,12 @@ bool schedule_next(struct schedule *s, const struct sight *sight, struct due *re
     if (ended != NULL)
         *ret = (struct due){ended->key, NULL, value_get(&sight->told, ended->key)};
     return ended != NULL;
+}
+
+void schedule_forget_sights(struct schedule *s)
+{
+    for (struct concern *c = s->concerns; c != NULL; c = c->hh.next)
+        c->has_seen = false;
 }
 
 void schedule_put_off(struct schedule *s, const char *key, uint64_t now_ms)

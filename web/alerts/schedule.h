@@ -38,6 +38,8 @@ void schedule_release(struct schedule *s);
 /* Take note of `sight`. Returns whether an alert is due, and then fills `ret`: beginnings in the
  * order of the items, then ends. */
 bool schedule_next(struct schedule *s, const struct sight *sight, struct due *ret);
+/* Count no item as seen until a sight has it again. */
+void schedule_forget_sights(struct schedule *s);
 /* Let `key` wait after a failed delivery, twice as long each time up to RETRY_MS_MAX. Other alerts
  * pass it meanwhile. */
 void schedule_put_off(struct schedule *s, const char *key, uint64_t now_ms);
