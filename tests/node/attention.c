@@ -203,7 +203,7 @@ Test(attention, a_drained_node_to_which_a_group_has_returned_is_only_paused)
     care_node_lost(&t, A);
     care_node_up(&t, A);
     care_apply(&t, &(struct command){.kind = COMMAND_NODE_PAUSE, .name = "a", .pause.drain = true});
-    cr_expect_str_eq(standing_of_node(t.cluster, care_node(&t, A)).word, "drained: runs nothing");
+    cr_expect_str_eq(standing_of_node(t.cluster, care_node(&t, A)).word, "drained");
     care_report(&t, "g", REPORT_FAILED, NULL);
     care_report(&t, "g", REPORT_ONLINE, NULL);
     const struct group *g = cluster_group_by_name(t.cluster, "g");
