@@ -54,7 +54,7 @@ groups:
       - alert: HoldfastNeedsCare
         expr: >-
           max by (job, kind, severity) (holdfast_attention_items{severity!="notice",
-          kind!~"no-quorum|read-only|node-down|node-off|group-failed|group-offline|group-incomplete|alerts-fail"}) > 0
+          kind!~"no-quorum|read-only|node-down|node-off|group-failed|group-offline|group-late|group-incomplete|alerts-fail"}) > 0
         for: 5m
         annotations:
           summary: "{{ $labels.job }} needs care: {{ $labels.kind }}"
@@ -78,7 +78,6 @@ groups:
           summary: Group {{ $labels.group }} has failed over three times or more within an hour
           action: holdfast why {{ $labels.group }}
 
-      # A group on its way counts as wanted, so this rule watches for one that never arrives.
       - alert: HoldfastOperationStuck
         expr: min by (job) (holdfast_operation_oldest_seconds) > 1800
         labels: {severity: warning}

@@ -23,6 +23,7 @@ static const struct attention_kind_info kinds[ATTENTION_KIND_COUNT] = {
     KIND(GROUP_OBSTACLE, "group-obstacle", CRITICAL, GROUP),
     KIND(GROUP_FAILED, "group-failed", CRITICAL, GROUP),
     KIND(GROUP_OFFLINE, "group-offline", CRITICAL, GROUP),
+    KIND(GROUP_LATE, "group-late", CRITICAL, GROUP),
     KIND(GROUP_FAILING, "group-failing", WARNING, GROUP),
     KIND(GROUP_INCOMPLETE, "group-incomplete", WARNING, GROUP),
     KIND(REFUSED_BY, "refused-by", WARNING, NODE),

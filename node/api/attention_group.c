@@ -371,6 +371,7 @@ const struct group_rule attention_group_rules[] = {
     {ATTENTION_GROUP_UNFENCED, BY_OWNER, false, is_unfenced, describe_unfenced},
     {ATTENTION_GROUP_FAILED, BY_CAUSE, true, is_failed, describe_failed},
     {ATTENTION_GROUP_OFFLINE, BY_CAUSE, false, is_offline, describe_offline},
+    {ATTENTION_GROUP_LATE, BY_OWNER, true, attention_is_late, attention_describe_late},
     {ATTENTION_GROUP_FAILING, BY_CAUSE, true, keeps_failing, describe_failing},
     {ATTENTION_GROUP_INCOMPLETE, BY_CAUSE, true, is_incomplete, describe_incomplete},
     {ATTENTION_FAILOVERS_USED_UP, BY_OWNER, true, has_no_failover, describe_no_failover},

@@ -68,4 +68,9 @@ struct group_rule {
 extern const struct group_rule attention_group_rules[]; /* attention_group.c */
 extern const unsigned attention_group_rule_count;
 
+/* The rule for ATTENTION_GROUP_LATE: attention_late.c. */
+bool attention_is_late(const struct finder *f, struct finding *found);
+void attention_describe_late(const struct finder *f, const struct fold *fold,
+                             struct attention_item *item);
+
 #endif

@@ -21,6 +21,7 @@ static const struct {
     [ATTENTION_GROUP_OBSTACLE] = {"@ cannot be stopped", NULL},
     [ATTENTION_GROUP_FAILED] = {"@ has failed", "@ have failed"},
     [ATTENTION_GROUP_OFFLINE] = {"@ should run, and does not", "@ should run, and do not"},
+    [ATTENTION_GROUP_LATE] = {"@ is still changing", "@ are still changing"},
     [ATTENTION_GROUP_FAILING] = {"@ keeps failing", "@ keep failing"},
     [ATTENTION_GROUP_INCOMPLETE] = {"@ runs only in part", "@ run only in part"},
     [ATTENTION_REFUSED_BY] = {"@ does not accept this node", NULL},

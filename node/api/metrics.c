@@ -171,15 +171,17 @@ static void write_cluster(const struct api *a, const struct view *v, struct sink
     metrics_write_restarts(a->config.metrics, v->cluster, s);
 }
 
-/* Return whether `g` is as wanted, or on its way there. A group that runs while its move waits for
- * its turn is no reason for an alert. */
+/* Return whether `g` is as wanted, or on its way there and not late. A group that runs while its
+ * move waits for its turn is no reason for an alert. */
 static bool is_as_wanted(const struct view *v, const struct group *g)
 {
     struct arena arena = {0};
     enum sign sign = standing_of_group(v, g, true, &arena).sign;
 
     arena_release(&arena);
-    return sign_is_as_wanted(sign) || sign == SIGN_BUSY || g->state == GROUP_ONLINE;
+    if (sign == SIGN_BUSY)
+        return !standing_is_late(g, clock_wall_ms());
+    return sign_is_as_wanted(sign) || g->state == GROUP_ONLINE;
 }
 
 static void write_group(const struct api *a, const struct view *v, const struct group *g,

@@ -90,6 +90,17 @@ struct standing standing_of_group(const struct view *v, const struct group *g, b
                                     : (struct standing){SIGN_OFF, "Offline, as wanted"};
 }
 
+bool standing_is_late(const struct group *g, uint64_t now_ms)
+{
+    return g->state == GROUP_PENDING && now_ms >= g->since_ms + STANDING_LATE_MS &&
+           g->ending_ms == 0 && view_obstructed_resource(g) == NULL;
+}
+
+enum sign standing_sign_when_late(const struct group *g)
+{
+    return g->persistent_online && g->operation.resource == 0 ? SIGN_CRITICAL : SIGN_WARNING;
+}
+
 /* -------------------------------------------------------- resources, nodes */
 
 enum sign standing_of_resource(const struct resource *r, bool quorum)

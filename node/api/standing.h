@@ -6,6 +6,8 @@
 #include "node/api/views.h"
 #include "node/stories/sign.h"
 
+enum { STANDING_LATE_MS = 2 * 60 * 1000 };
+
 struct standing {
     enum sign sign;
     const char *word; /* Static, or in the arena that was given. */
@@ -14,6 +16,10 @@ struct standing {
 /* Without a `quorum` the state is only what was last known, and nothing is shown as running. */
 struct standing standing_of_group(const struct view *v, const struct group *g, bool quorum,
                                   struct arena *a);
+/* Return whether `g` has been Pending for STANDING_LATE_MS, with nothing else to be told of it. */
+bool standing_is_late(const struct group *g, uint64_t now_ms);
+/* Get the mark of such a group: critical if all of it is to run. */
+enum sign standing_sign_when_late(const struct group *g);
 enum sign standing_of_resource(const struct resource *r, bool quorum);
 /* Get the first resource of `g` that is not as wanted; NULL: all are. */
 const struct resource *standing_culprit(const struct group *g);

@@ -148,6 +148,8 @@ static void gather_tiles(struct overview *o)
         struct standing standing = standing_of_group(o->view, g, o->facts.quorum, &o->arena);
         struct streak streak;
 
+        if (standing.sign == SIGN_BUSY && standing_is_late(g, o->facts.now_ms))
+            standing.sign = standing_sign_when_late(g);
         if (standing.sign == SIGN_OK && streak_of_group(&streaks, g, o->facts.now_ms, &streak)) {
             standing = (struct standing){SIGN_WARNING, "keeps failing"};
             o->failing++;

@@ -315,6 +315,34 @@ Test(attention_group, each_group_with_a_bad_mark_has_an_item)
     cr_expect_gt(bad, 500u, "%u", bad);
 }
 
+Test(attention_group, a_restart_that_hangs_is_critical_long_before_its_time_out)
+{
+    care_group(&t, "db", "PendingTimeout", 3600000);
+    care_report(&t, "db", REPORT_FAILED, NULL);
+    t.facts.now_ms += 1000;
+    order(COMMAND_TICK, NULL);
+    t.facts.now_ms = cluster_group_by_name(t.cluster, "db")->since_ms + STANDING_LATE_MS - 1;
+    care_expect_keys(&t, "");
+    t.facts.now_ms++;
+    const struct attention_item *item =
+        care_expect(&t, key_of("group-late", "db"), "db has been starting on a for");
+    cr_expect_str_eq(item->title, "db is still starting");
+    cr_expect_eq(item->severity, SEVERITY_CRITICAL);
+    cr_expect_str_eq(item->resource, "db");
+    care_report(&t, "db", REPORT_ONLINE, NULL);
+    care_expect_keys(&t, "");
+}
+
+Test(attention_group, a_stop_that_hangs_is_a_warning)
+{
+    care_group(&t, "db", "PendingTimeout", 3600000);
+    order(COMMAND_GROUP_OFFLINE, "db");
+    t.facts.now_ms += STANDING_LATE_MS;
+    const struct attention_item *item =
+        care_expect(&t, key_of("group-late", "db"), "db has been stopping on a for");
+    cr_expect_eq(item->severity, SEVERITY_WARNING);
+}
+
 Test(attention_group, a_queued_operation_says_what_it_waits_for)
 {
     care_group(&t, "db", NULL, 0);

@@ -24,7 +24,7 @@
     FAMILY(NODE_OFF, gauge, "holdfast_node_off_for_maintenance",                                  \
            "1 if the node was paused or drained, and then stopped in order.")                     \
     FAMILY(AS_WANTED, gauge, "holdfast_group_as_wanted",                                          \
-           "1 if the group is in the state that is wanted, or on its way there.")                 \
+           "1 if the group is in the state that is wanted, or on its way and not late.")          \
     FAMILY(GROUP_STATE, gauge, "holdfast_group_state",                                            \
            "0 Online, 1 Offline, 2 Failed, 3 PartialOnline, 4 Pending.")                          \
     FAMILY(GROUP_OWNER, gauge, "holdfast_group_owner", "1 for the node that owns the group.")     \
