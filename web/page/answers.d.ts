@@ -195,6 +195,7 @@ interface Operation {
     kind?: string;
     target?: string;
     queued?: boolean;
+    cancelled?: boolean;
     wait_text?: string;
     ended?: boolean;
     outcome?: string;

@@ -25,13 +25,16 @@ async function operationProgress(id) {
     const op = await request('GET', path`/operations/${id}`);
     const where = `${op.group} is ${op.state} on ${op.owner}`;
 
+    if (!op.ended && op.cancelled)
+        return { mark: 'busy', text: 'It was cancelled, and is being undone…' };
     if (!op.ended)
         return { mark: 'busy', text: op.queued ? `It waits: ${op.wait_text}` : 'Under way…' };
     if (op.outcome === 'done')
         return { mark: 'ok', text: `Done: ${where}`, group: op.group, doneMs: op.ended_ms };
     if (op.outcome === 'failed')
         return { mark: 'critical', text: `It has failed: ${ended(op.end_text)} ${where}` };
-    return { mark: 'warning', text: `It was ${op.outcome}: ${ended(op.end_text)} ${where}` };
+    const why = op.outcome === 'cancelled' ? '' : `: ${op.end_text}`;
+    return { mark: 'warning', text: `It was ${op.outcome}${why}. ${where}` };
 }
 
 /** @type {(name: string) => Promise<Progress>} */

@@ -5,9 +5,9 @@ import { askCaution, rebootWarning } from './cautions.js';
 import { closeDialogs, openDialog } from './dialog.js';
 import { h } from './dom.js';
 import { carryOut } from './outcome.js';
-import { button } from './parts.js';
+import { button, note } from './parts.js';
 import { forecastView, refusalOf, rehearser } from './rehearsal.js';
-import { state } from './state.js';
+import { isLive, state } from './state.js';
 
 /** @typedef {import('./dom.js').View} View */
 
@@ -80,6 +80,9 @@ function showPreview(offered) {
         body: forecast => [
             forecastView(forecast, params.drain ? params.name : undefined),
             !refusalOf(forecast) && forecast.caution,
+            !isOffered(call) && note('warning', isLive() ?
+                'Your role does not allow this any more.' :
+                'The page is not live, and gives no orders.'),
         ],
         buttons: forecast => button(says(params), confirm, isDangerous() ? 'danger' : 'main', {
             key: 'confirm',

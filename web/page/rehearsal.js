@@ -78,11 +78,16 @@ const isStranded = ({ persistent, state, state_before: before }) => persistent =
 const isStuck = (group, drained) =>
     !!drained && group.owner === drained && group.state !== 'Offline';
 
-/** @type {(group: RehearsedGroup, forecast: Forecast, stopped: Set<unknown>) => View} */
+/**
+ * `stopped` has the groups of which a resource would stop, or end a stop that is under way.
+ * @type {(group: RehearsedGroup, forecast: Forecast, stopped: Set<unknown>) => View}
+ */
 function interruption(group, { awayMs }, stopped) {
     const lastMs = awayMs.get(group.name),
         stays = group.owner === group.owner_before;
 
+    if (group.state_before === 'Pending' && group.state === 'Online' && stopped.has(group.name))
+        return 'yes: it finishes stopping, then starts again';
     if (!runsNow(group) || (stays && !stopped.has(group.name)))
         return 'no';
     if (group.state !== 'Online' && group.state !== 'PartialOnline')
@@ -106,7 +111,8 @@ function thenView(group, drained) {
 
 /** @type {(forecast: Forecast, drained?: string) => View} */
 function groupTable(forecast, drained) {
-    const stops = forecast.changes?.filter(e => e.object === 'resource' && e.from === 'Online');
+    const stops = forecast.changes?.filter(e => e.object === 'resource' &&
+        (e.from === 'Online' || e.from === 'OfflinePending'));
     const stopped = new Set(stops?.map(event => event.group));
     /** @type {(group: RehearsedGroup) => number} */
     const gravity = group => isStuck(group, drained) ? 2 : +isStranded(group);
