@@ -17,7 +17,7 @@ static void find_no_quorum(const struct finder *f)
     item->since_ms = facts->as_of_ms;
     if (facts->as_of_ms != 0) {
         item->text = "no quorum: nothing can be changed until a majority is up";
-        item->detail = "Nothing can be changed, and no service may run, until a majority is up";
+        item->detail = "No service may run before the majority is back";
         item->does = "ends the services of each node without a majority, and starts them again "
                      "when there is one";
     } else if (facts->has_data) {

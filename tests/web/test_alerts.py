@@ -163,6 +163,12 @@ def test_a_crash_loop_is_an_alert_and_the_verdict(cluster, box):
             assert "exited with status 1" in box.wait(title="loop keeps failing")["text"]
             wait_for(lambda: rpc.call("cluster.overview")["verdict"] ==
                      {"mark": "warning", "text": "loop keeps failing"})
+            cluster.cli("n1", "resource", "set", "looping", "RestartAction=0")
+            wait_for(lambda: not care(cluster, "group-failing"))
+            with failed(cluster, "later"):  # Its end is due after that of the loop would be.
+                box.wait(names=["later"])
+            box.wait(names=["later"], state="ends")
+            assert not box.told(title="loop keeps failing", state="ends")
         finally:
             wait_for(lambda: cluster.cli("n1", "group", "offline", "loop", "--wait",
                                          check=False).returncode == 0)

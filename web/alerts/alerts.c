@@ -127,6 +127,29 @@ static void own_told_set(struct round *r, const char *key, const struct value *m
     file_replace(r->alerts->told_path, &r->alerts->own_told);
 }
 
+static bool share_an_object(const struct value *a, const struct value *b)
+{
+    const struct value names = tree_array_at(a, "names"), others = tree_array_at(b, "names");
+
+    for (uint32_t i = 0; i < names.len; i++)
+        if (names.items[i].type == VALUE_STR && value_has_str(&others, names.items[i].str))
+            return strcmp(tree_text_at(a, "object"), tree_text_at(b, "object")) == 0;
+    return false;
+}
+
+/* Return whether an object of `told` is in a critical item. The last word about a service that has
+ * gone from bad to worse must not be "over". */
+static bool has_become_critical(const struct round *r, const struct value *told)
+{
+    for (uint32_t i = 0; i < r->look.items.len; i++) {
+        const struct value *item = &r->look.items.items[i];
+
+        if (value_is_str(value_get(item, "severity"), "critical") && share_an_object(item, told))
+            return true;
+    }
+    return false;
+}
+
 /* An item that only other nodes may be able to see is ended by the node that told it, or for one
  * that is gone. */
 static bool may_end(const char *key, bool has_seen, void *data)
@@ -135,7 +158,7 @@ static bool may_end(const char *key, bool has_seen, void *data)
     const struct value *told = value_get(&r->told, key);
     const char *teller = tree_text_at(told, "node");
 
-    if (!look_can_miss(&r->look, key))
+    if (!look_can_miss(&r->look, key) || (told != NULL && has_become_critical(r, told)))
         return false;
     return has_seen || told == NULL || strcmp(teller, r->look.teller.node) == 0 ||
            look_is_common(r->alerts->web, told) || look_node_is_gone(r->alerts->web, teller);
