@@ -57,10 +57,12 @@ uint32_t apply_resource_rename(struct cluster *c, const struct command *cmd, str
         return code;
     if (resource_runs(r))
         return refuse(reply, ERROR_RESOURCE_ONLINE, "%s: take it offline first", r->resource.name);
+    char was[WAS_BYTES];
+    snprintf(was, sizeof was, "name was %s", r->resource.name);
     resource_rename(c, r, cmd->rename.new_name);
     changed_resource(c, r);
     for (unsigned i = 0; i < r->dependent_count; i++)
         changed_resource(c, r->dependents[i]); /* A dependent's expression has the name. */
-    resource_note(c, r, CAUSE_RENAMED);
+    resource_note_text(c, r, CAUSE_RENAMED, was);
     return 0;
 }

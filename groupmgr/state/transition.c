@@ -258,7 +258,13 @@ void resource_note(struct cluster *c, struct resource_record *r, enum cause caus
 
 void resource_note_settings(struct cluster *c, struct resource_record *r, const char *text)
 {
-    struct event e = resource_event(r, r->resource.state, CAUSE_CONFIGURED);
+    resource_note_text(c, r, CAUSE_CONFIGURED, text);
+}
+
+void resource_note_text(struct cluster *c, struct resource_record *r, enum cause cause,
+                        const char *text)
+{
+    struct event e = resource_event(r, r->resource.state, cause);
 
     if (text != NULL) {
         e.code = 0;

@@ -25,6 +25,9 @@ void resource_enter_outcome(struct cluster *c, struct resource_record *r, enum c
 void resource_note(struct cluster *c, struct resource_record *r, enum cause cause);
 /* Record that settings of `r` were set. `text` is from settings_text(). */
 void resource_note_settings(struct cluster *c, struct resource_record *r, const char *text);
+/* Like resource_note_settings(), for any cause. */
+void resource_note_text(struct cluster *c, struct resource_record *r, enum cause cause,
+                        const char *text);
 void group_note(struct cluster *c, struct group_record *g, enum cause cause, const char *text);
 /* Record an event about the operation `op` of the group. */
 void group_note_operation(struct cluster *c, struct group_record *g, const struct operation *op,

@@ -2,6 +2,7 @@
 #include <stdlib.h>
 
 #include "base/memory.h"
+#include "base/scan.h"
 #include "node/stories/fold.h"
 #include "node/stories/telling.h"
 
@@ -62,12 +63,21 @@ static const char *part_changed(const struct event *e)
     }
 }
 
+static bool is_before_a_start(const struct story *s)
+{
+    while (s != NULL && s->kind != STORY_START)
+        s = s->newer;
+    return s != NULL;
+}
+
 static struct story *story_of_sitting(const struct folding *f)
 {
     struct story *s = story_to_continue(f, STORY_SETTINGS, SITTING_MS);
 
-    /* A story that has no room to name another change takes only those of a script. */
-    if (s != NULL && s->sitting->changes.count == STORY_NAMES_MAX)
+    /* A story takes only the changes of a script if it has no room to name another, or if it would
+     * rise above a start: an old creation would then stand after the start of its group. */
+    if (s != NULL && (s->sitting->changes.count == STORY_NAMES_MAX ||
+                      s->sitting->created_names.count == STORY_NAMES_MAX || is_before_a_start(s)))
         s = story_to_continue(f, STORY_SETTINGS, SCRIPT_MS);
     if (s != NULL)
         return s;
@@ -94,7 +104,10 @@ bool fold_settings(const struct folding *f)
         story_add_name(s, &sitting->deleted_names, e->name);
     } else {
         const char *name = e->object == OBJECT_CLUSTER ? "the cluster" : e->name;
-        char *change = xasprintf("%s of %s", part_changed(e), name);
+        const char *former = e->cause == CAUSE_RENAMED ? e->text : NULL;
+        char *change = former != NULL && scan_text(&former, "name was ")
+                           ? xasprintf("the name of %s to %s", former, name)
+                           : xasprintf("%s of %s", part_changed(e), name);
 
         story_add_name(s, &s->names, name);
         story_add_name(s, &sitting->changes, change);

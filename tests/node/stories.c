@@ -275,3 +275,22 @@ Test(stories, access_has_stories_of_its_own_and_settings_are_named)
     expect_told(&t, 0, "cache was created. Changed: RestartDelay of g0.");
     tale_teardown(&t);
 }
+
+Test(stories, settings_do_not_rise_above_a_start_and_a_rename_has_both_names)
+{
+    struct tale t;
+
+    tale_setup(&t, 1);
+    apply(&t, 600000, &(struct command){.kind = COMMAND_GROUP_CREATE, .name = "db"});
+    apply(&t, 0,
+          &(struct command){.kind = COMMAND_RESOURCE_CREATE,
+                            .name = "pg",
+                            .settings = {.group = "db", .type = "Dummy"}});
+    apply(&t, 0, &(struct command){.kind = COMMAND_GROUP_ONLINE, .name = "db"});
+    apply(&t, 50000, &(struct command){.kind = COMMAND_GROUP_CREATE, .name = "shop"});
+    apply(&t, 9000,
+          &(struct command){
+              .kind = COMMAND_GROUP_RENAME, .name = "shop", .rename.new_name = "store"});
+    expect_told(&t, 0, "shop was created. Changed: the name of shop to store.");
+    tale_teardown(&t);
+}
