@@ -1,6 +1,7 @@
 /* Makes entries of a node's answers. */
 #include <inttypes.h>
 
+#include "base/secret.h"
 #include "definition/entry.h"
 
 /* A property that only a newer program knows is left out, and so is never changed. A value that
@@ -67,6 +68,44 @@ static enum wanted wanted_in(const struct value *answer, enum wanted inherited)
     return value_is_str(persistent, "Offline") ? WANTED_OFFLINE : inherited;
 }
 
+static bool has_mask(const struct value *v)
+{
+    for (uint32_t i = 0; v->type == VALUE_ARRAY && i < v->len; i++)
+        if (has_mask(&v->items[i]))
+            return true;
+    return v->type == VALUE_STR && strstr(v->str, SECRET_MASK) != NULL;
+}
+
+/* Return whether `map` has `key`, even if with nil. */
+static bool has_key(const struct value *map, const char *key)
+{
+    for (uint32_t i = 0; map->type == VALUE_MAP && i < map->len; i++)
+        if (value_is_str(&map->pairs[i].key, key))
+            return true;
+    return false;
+}
+
+/* Get `in_force` of `r`, which has no properties yet. */
+static const struct entry *in_force_of(struct arena *a, const struct entry *r,
+                                       const struct value *answer)
+{
+    const struct value set = tree_find(answer, "properties");
+    const struct value former = tree_find(answer, "pending_properties");
+    struct entry *running = memcpy(arena_alloc(a, sizeof *running), r, sizeof *r);
+    struct value all = TREE_MAP;
+
+    for (uint32_t i = 0; former.type == VALUE_MAP && i < former.len; i++) {
+        if (has_mask(&former.pairs[i].value))
+            return NULL;
+        tree_put(a, &all, former.pairs[i].key.str, former.pairs[i].value);
+    }
+    for (uint32_t i = 0; set.type == VALUE_MAP && i < set.len; i++)
+        if (!has_key(&former, set.pairs[i].key.str))
+            tree_put(a, &all, set.pairs[i].key.str, set.pairs[i].value);
+    take_properties(a, running, &all);
+    return running;
+}
+
 static void add_resource(struct arena *a, const struct cluster_answers *answers,
                          struct entry *group, const struct value *answer)
 {
@@ -89,6 +128,8 @@ static void add_resource(struct arena *a, const struct cluster_answers *answers,
             tree_append(a, &r->owners, possible->items[i]);
         tree_sort(&r->owners);
     }
+    if (r->has_pending)
+        r->in_force = in_force_of(a, r, answer);
     take_properties(a, r, value_get_map(answer, "properties"));
 }
 

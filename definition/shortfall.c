@@ -5,8 +5,24 @@
 #include "base/shell_word.h"
 #include "definition/calls.h"
 
+/* A node defers each change of what a handler reads, also one back to what it runs with. */
+static void forget_reverted(struct arena *a, struct planned *p)
+{
+    struct value reverted = TREE_MAP, deferred = TREE_MAP;
+
+    for (unsigned i = 0; i < p->plan.goal_count; i++)
+        if (p->plan.goals[i].is_reverted)
+            tree_put(a, &reverted, p->plan.goals[i].name, tree_bool(true));
+    tree_sort(&reverted);
+    for (uint32_t i = 0; i < p->deferred.len; i++)
+        if (tree_find_sorted(&reverted, p->deferred.pairs[i].key.str).type == VALUE_NIL)
+            tree_put(a, &deferred, p->deferred.pairs[i].key.str, tree_bool(true));
+    p->deferred = deferred;
+}
+
 void shortfalls_settle(struct arena *a, struct planned *p)
 {
+    forget_reverted(a, p);
     p->unstarted = TREE_MAP;
     for (unsigned i = 0; i < p->plan.goal_count; i++) {
         struct goal *goal = &p->plan.goals[i];

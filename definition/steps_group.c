@@ -184,6 +184,24 @@ static void note_state(const struct group_plan *g, const struct entry *want,
             tree_text(wanted_words[must_start(want, have) ? WANTED_OFFLINE : have->state]), to);
 }
 
+/* Return whether `want` sets the properties back to those that the resource runs with. */
+static bool is_reverted(const struct entry *want, const struct entry *have)
+{
+    const struct entry *running = have != NULL ? have->in_force : NULL;
+
+    if (running == NULL || running->properties.len != want->properties.len ||
+        running->budget_ms != want->budget_ms)
+        return false;
+    for (uint32_t i = 0; i < want->properties.len; i++) {
+        const struct value_pair *p = &want->properties.pairs[i];
+        const struct value in_force = tree_find(&running->properties, p->key.str);
+
+        if (!tree_equal(&in_force, &p->value))
+            return false;
+    }
+    return true;
+}
+
 static enum shortfall shortfall_of(const struct group_plan *g, const struct goal *goal,
                                    const struct entry *want, const struct entry *have)
 {
@@ -193,7 +211,8 @@ static enum shortfall shortfall_of(const struct group_plan *g, const struct goal
         return SHORTFALL_NOT_STARTED;
     if (goal->is_offline && name_equal(have->present_state, "Online") && !g->as_a_whole)
         return SHORTFALL_NOT_STOPPED;
-    return have->has_pending && !goal->is_offline ? SHORTFALL_NOT_RESTARTED : SHORTFALL_NONE;
+    return have->has_pending && !goal->is_offline && !goal->is_reverted ? SHORTFALL_NOT_RESTARTED
+                                                                        : SHORTFALL_NONE;
 }
 
 static void plan_goals(const struct group_plan *g)
@@ -210,6 +229,7 @@ static void plan_goals(const struct group_plan *g)
                             .is_online = want->state == WANTED_ONLINE && !want->is_blocked,
                             .is_offline = want->state == WANTED_OFFLINE,
                             .is_of_whole_group = whole,
+                            .is_reverted = is_reverted(want, have),
                             .state = have != NULL ? have->present_state : NULL};
 
         goal.shortfall = shortfall_of(g, &goal, want, have);

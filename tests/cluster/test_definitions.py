@@ -325,6 +325,9 @@ def test_waiting_tells_of_a_start_that_fails(site):
     for _ in "with a step", "without one":
         unmet = json.loads(site.run("apply", "-", "--wait", "--json", text=slower))["unmet"]
         assert [(u["name"], u["kind"]) for u in unmet] == [("f", "not-restarted")]
+    back = site.plan(mended)
+    assert back["unmet"] == [] and not back["differences"][0]["at_next_start"]
+    assert site.plan(slower.replace("= 1}", "= 2}"))["unmet"]
 
 
 def test_a_plan_names_what_is_stopped_only_for_want_of_another(site):
