@@ -228,7 +228,7 @@ static const char why_notes[] =
 
 static const char whatif_notes[] =
     "Nothing is changed: the real rules run on a copy of the state, where every start and stop\n"
-    "succeeds at once.\n";
+    "succeeds at once, unless the properties rule it out.\n";
 
 static const char watch_notes[] =
     "Keys: arrows select, Enter tells why, / finds, Esc goes back, PgUp and PgDn scroll, q ends.\n"

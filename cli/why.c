@@ -1,4 +1,5 @@
 #include "cli/why.h"
+#include "base/shell_word.h"
 
 #include <string.h>
 
@@ -196,10 +197,42 @@ int why_tell(struct cli *cli, const char *kind, const char *name)
     return CLI_DONE;
 }
 
+/* Get the answer to `method` if its object is called `name`; otherwise NULL. */
+static const struct value *namesake(struct cli *cli, const char *method, const char *name)
+{
+    const struct value *object = cli_read_quietly(cli, method, name);
+
+    return name_equal(text_field(&cli->arena, object, "name"), name) ? object : NULL;
+}
+
+/* A node tells of a group first, then of a node. Tell of the others that have the same name. */
+static int tell_namesakes(struct cli *cli, const char *name)
+{
+    const struct value *node = namesake(cli, "node.get", name);
+    const struct value *resource = namesake(cli, "resource.get", name);
+    const char *home = resource != NULL ? text_field(&cli->arena, resource, "group") : name;
+    bool is_elsewhere = !name_equal(home, name);
+    bool is_group = (node != NULL || is_elsewhere) && namesake(cli, "group.get", name) != NULL;
+    int status = CLI_DONE;
+
+    if (is_group && node != NULL) {
+        fputs("\nA node has that name, too.\n\n", cli->io->out);
+        status = why_tell(cli, "node", name);
+    }
+    if (is_elsewhere && (is_group || node != NULL))
+        fprintf(cli->io->out, "\nA resource has that name, too: `holdfast why %s`\n",
+                shell_word(arena_printf(&cli->arena, "%s/%s", home, name)).text);
+    return status;
+}
+
 int run_why(struct cli *cli)
 {
     const char *group, *name;
     int status = find_subject(cli, &group, &name);
 
-    return status != CLI_DONE ? status : why_tell(cli, group != NULL ? "resource" : NULL, name);
+    if (status == CLI_DONE)
+        status = why_tell(cli, group != NULL ? "resource" : NULL, name);
+    if (status != CLI_DONE || group != NULL || cli_has(cli, OPTION_JSON))
+        return status;
+    return tell_namesakes(cli, name);
 }

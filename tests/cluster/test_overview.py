@@ -92,6 +92,12 @@ def test_a_failure_is_red_until_its_action_has_mended_it():
         assert seen["verdict"] == {"mark": "warning", "text": "loop keeps failing"}
         assert seen["attention"][0]["resource"] == "loop-0"
 
+        client.change("group.create", name="n1")
+        client.change("resource.create", name="n1", group="db", type="dummy")
+        told = c.cli("n1", "why", "n1").stdout
+        assert told.startswith("group n1: ") and "\nnode n1" in told and "why db/n1`" in told
+        assert "that name" not in c.cli("n1", "why", "db").stdout
+
 
 def test_a_large_failover_keeps_its_beginning_and_no_majority_shows_nothing_as_running():
     names = {f"g{i}" for i in range(100)}
