@@ -275,3 +275,20 @@ def test_only_rules_that_count_groups_show_numbers(cluster, page):
         JSON.stringify(parts.candidateTable([{node: 'a', rule, text: 'x', value: 1, best: 0}]))))
         """, "more-loaded", "not-default-owner", "site", "higher-id")
     assert ["1 against 0" in view for view in views] == [True, False, False, False]
+
+
+def test_a_group_shows_its_start_order_and_the_log_of_its_service_under_any_name(cluster, page):
+    client, resources = Client(cluster), {"top": "dummy", "below": "dummy", "ip": "address"}
+    client.change("group.create", name="..")
+    for name, kind in resources.items():
+        client.change("resource.create", name=name, group="..", type=kind)
+    client.change("resource.depend", name="top", on="below")
+    page.open(cluster.web("n1"), "#why=group:..")
+    page.wait_text("in the order in which they start", within=DIALOG)
+    assert page.text(f"{DIALOG} th button") == "below top ip"
+    page.press("Its log")
+    page.wait_text("The log of top", within=DIALOG)
+    for name in resources:
+        client.change("resource.delete", name=name)
+    client.change("group.delete", name="..")
+    client.close()

@@ -34,10 +34,12 @@ function unanswered(error) {
 }
 
 /**
- * A template tag for paths: names may contain slashes and question marks.
+ * A template tag for paths: names may contain slashes and question marks. A browser would take the
+ * names "." and ".." for steps between folders, however they are encoded.
  * @type {(parts: TemplateStringsArray, ...values: (string|number)[]) => string}
  */
-export const path = (parts, ...values) => String.raw(parts, ...values.map(encodeURIComponent));
+export const path = (parts, ...values) => String.raw(parts, ...values.map((value, i) =>
+    encodeURIComponent(value).replace(/^\.\.?$/, parts[i].endsWith('/') ? '$&;' : '$&')));
 
 /**
  * Sends a request, and returns the response with its body unread. A browser repeats a request by

@@ -22,6 +22,9 @@ import { failureView, resourceMark, showResource } from './why_resource.js';
 
 /** @typedef {import('./dom.js').View} View */
 
+/** Types that only support a service, and write next to nothing. */
+const SUPPORTS = ['IP Address', 'File System'];
+
 /** @type {(group: Group) => View} */
 function nextView(group) {
     const { operation, obstacle, owner } = group;
@@ -43,6 +46,23 @@ function nextView(group) {
             `It may still run on ${owner}, and waits until that is ruled out.`),
         plans.map(([atMs, text]) => atMs && note('busy', `In ${until(atMs)} ${text}.`)),
     ];
+}
+
+/**
+ * Returns the resources, each after those that it needs.
+ * @type {(resources?: Resource[]) => Resource[]}
+ */
+function inStartOrder(resources = []) {
+    const waiting = new Map(resources.map(resource => [resource.name, resource]));
+    /** @type {(name: string) => Resource[]} */
+    const withProviders = name => {
+        const resource = waiting.get(name);
+
+        waiting.delete(name);
+        return resource ? [...(resource.providers ?? []).flatMap(withProviders), resource] : [];
+    };
+
+    return resources.flatMap(({ name }) => withProviders(name));
 }
 
 /** @type {(answer: WhyAnswer, resources: Resource[]) => View} */
@@ -69,7 +89,7 @@ function body(answer) {
 
     if (!group)
         return null;
-    const { state, owner, placement, nowhere } = group, resources = group.resources ?? [];
+    const { state, owner, placement, nowhere } = group, resources = inStartOrder(group.resources);
     const explained = state === 'Online' || state === 'Failed' || old;
     return [
         oldNote(answer),
@@ -91,13 +111,18 @@ function body(answer) {
 }
 
 /**
- * Returns the resource whose log tells most of a group: one that fails, or else the last to start,
- * which is usually the service itself.
+ * Returns the resource whose log tells most of a group: one that fails, or else the last service to
+ * start.
  * @type {(group: Group) => string|undefined}
  */
-const tellingResource = ({ name, resources }) =>
-    shown().attention?.find(item => item.resource && item.names?.includes(name))?.resource ??
-    (resources?.find(({ state }) => state === 'Failed') ?? resources?.at(-1))?.name;
+function tellingResource({ name, resources }) {
+    const latestFirst = inStartOrder(resources).reverse();
+    const telling = resources?.find(({ state }) => state === 'Failed') ??
+        latestFirst.find(({ type }) => !SUPPORTS.includes(type ?? '')) ?? latestFirst[0];
+
+    return shown().attention?.find(item => item.resource && item.names?.includes(name))?.resource ??
+        telling?.name;
+}
 
 /** @type {(group: Group) => View} */
 function buttons(group) {

@@ -5,6 +5,16 @@
 #include "web/link.h"
 #include "web/rest/request.h"
 
+/* Get the name that `len` bytes of a path stand for. Clients resolve the segments "." and ".." by
+ * themselves, so those names are written with a semicolon after them. */
+static const char *name_in(struct arena *a, const char *segment, size_t len)
+{
+    size_t dots = strspn(segment, ".");
+    bool is_marked = (dots == 1 || dots == 2) && len == dots + 1 && segment[dots] == ';';
+
+    return http_decode(a, segment, is_marked ? dots : len);
+}
+
 /* Return whether `path` fits `pattern`, and put its parameters into the map `in_path`; nil stands
  * for one that cannot be decoded. The path is split before it is decoded: names may hold a slash.
  */
@@ -16,7 +26,7 @@ static bool path_fits(struct arena *a, const char *pattern, const char *path, st
 
         if (pattern[0] == '{' && given > 0)
             tree_put(a, in_path, arena_strndup(a, pattern + 1, wanted - 2),
-                     tree_text(http_decode(a, path, given)));
+                     tree_text(name_in(a, path, given)));
         else if (wanted != given || strncmp(pattern, path, given) != 0)
             return false;
         pattern += wanted;
