@@ -23,7 +23,8 @@ static void put_speaker(const struct page *p, struct sheet *s)
     const struct value *o = p->overview;
     const char *leader = field_text(o, "leader");
     const char *text = arena_printf(s->arena, "  as %s sees it", field_text(o, "node"));
-    const char *state = !p->live ? "" : p->lost != NULL ? "✖ not live" : "live";
+    bool is_old = p->lost != NULL || !value_is_true(o, "quorum");
+    const char *state = !p->live ? "" : is_old ? "✖ not live" : "live";
 
     if (value_is_true(o, "past"))
         text = arena_printf(s->arena, "  as it was at %s",
