@@ -262,7 +262,7 @@ const char *view_group_cause(const struct view *v, const struct group *g, const 
     const struct operation *op = &g->operation;
     const char *past = past_cause_text(said.cause);
 
-    if (past != NULL && (!operation_runs(op) || why->stamp_ms < op->since_ms))
+    if (past != NULL && !(operation_runs(op) && (op->cause == said.cause || op->returning)))
         return phrase_fill(past, said.node, NULL, ret);
     return view_cause_text(&said, ret);
 }
