@@ -93,7 +93,7 @@ export const cutTable = (titles, items, row, most = 100) => [
     items.length > most && h('p.quiet', {}, `And ${items.length - most} more.`),
 ];
 
-/** The rules of placement whose numbers count groups. Other numbers add nothing to the text. */
+/** The rules of placement that count groups. Other rules' numbers add nothing to the text. */
 const COUNTING_RULES = ['anti-affinity', 'anti-affinity-rack', 'anti-affinity-site', 'affinity', 'more-loaded'];
 
 /** @type {(candidates?: Candidate[]) => View} */
