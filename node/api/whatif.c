@@ -109,7 +109,8 @@ static void on_change(const struct event *e, uint64_t after_ms, void *data)
 {
     struct whatif *w = data;
 
-    if (!w->quorum)
+    /* The nodes' ends stay: callers take an answer without changes for harmless. */
+    if (!w->quorum && e->object != OBJECT_NODE)
         return;
     group_traces_note(&w->traces, w->view.cluster, e);
     if (w->change_count >= CHANGES_MAX || w->changes.len > CHANGES_BYTES_MAX) {
