@@ -3,8 +3,8 @@
  * While there is a majority, the renewals of leases keep the log going. So a standstill of the log
  * that is longer than a lease has ended all leases. A clock that jumps leaves the same hole in the
  * stamps: therefore the story begins only with an event that bears the outage out. That is a lease
- * that ran out, or a node that comes up. The loss of a node does not, since the next leader's clock
- * may be ahead. */
+ * that ran out, or a node that comes up, unless the other nodes' own clocks show the jump. The loss
+ * of a node does not, since the next leader's clock may be ahead. */
 #include "node/stories/fold.h"
 
 /* Nodes come up, and monitors report the end of their leases, within this time after an outage. */
@@ -21,6 +21,8 @@ void outage_begin_command(struct chronicle *ch, const struct cluster *c)
     if (still->story == NULL && still->to_ms != 0 && still->to_ms <= from_ms &&
         !silence_outlasts_leases(c, still->to_ms, from_ms))
         from_ms = still->from_ms;
+    else
+        silences_mark(&ch->silences);
     *still = (struct standstill){.from_ms = from_ms, .to_ms = now_ms, .index = cluster_index(c)};
 }
 
@@ -29,6 +31,17 @@ bool outage_is_recent(const struct folding *f)
     const struct standstill *still = &f->chronicle->standstill;
 
     return still->to_ms != 0 && f->event->stamp_ms <= still->to_ms + AFTERMATH_MS;
+}
+
+/* Return whether a node that comes up now belongs to an outage. */
+static bool takes_arrivals(const struct folding *f)
+{
+    const struct standstill *still = &f->chronicle->standstill;
+    uint64_t jump_ms = still->story == NULL ? silences_jump_ms(&f->chronicle->silences) : 0;
+
+    return outage_is_recent(f) &&
+           (jump_ms == 0 ||
+            silence_outlasts_leases(f->cluster, still->from_ms + jump_ms, still->to_ms));
 }
 
 static struct story *outage_story(const struct folding *f)
@@ -93,7 +106,7 @@ struct story *outage_of_departure(const struct folding *f, bool has_story)
     const struct standstill *still = &f->chronicle->standstill;
     bool restarts = e->cause == CAUSE_NODE_RESTARTED;
     /* An event that has a story already cannot begin another. */
-    bool may_begin = restarts && !has_story && outage_is_recent(f);
+    bool may_begin = restarts && !has_story && takes_arrivals(f);
 
     if (e->cause == CAUSE_NODE_STOPPED || (still->story == NULL && !may_begin) ||
         silences_heard_ms(&f->chronicle->silences, e->node) >= still->to_ms)
@@ -117,7 +130,7 @@ struct story *outage_of_arrival(const struct folding *f)
         casualty_of(took, e->node)->back_index = e->index;
     if (still->story != NULL && still->node_index == e->index)
         return still->story; /* The node has started anew. */
-    if (!outage_is_recent(f) || (took != NULL && took == still->story) ||
+    if (!takes_arrivals(f) || (took != NULL && took == still->story) ||
         silences_heard_ms(&f->chronicle->silences, e->node) >= still->to_ms)
         return NULL;
     struct story *s = outage_story(f);

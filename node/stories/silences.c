@@ -39,6 +39,10 @@ static void hear(struct silences *s, const struct cluster *c, uint32_t node)
         s->nodes[i].last = ended;
     s->nodes[i].at_ms = s->command_ms;
     s->nodes[i].stall_ms = 0;
+    s->nodes[i].seq = cluster_node(c, node)->renewed_seq;
+    s->nodes[i].mark.renewals++;
+    if (s->nodes[i].seq == 0)
+        s->nodes[i].mark.seq = 0;
 }
 
 void silences_begin_command(struct silences *s, const struct cluster *c)
@@ -97,6 +101,32 @@ struct silence silences_recent(const struct silences *s, const struct cluster *c
         s->nodes[i].last.from_ms + s->nodes[i].last.ms + RECENT_MS < s->command_ms)
         return (struct silence){0};
     return s->nodes[i].last;
+}
+
+void silences_mark(struct silences *s)
+{
+    for (struct heard *h = s->nodes; h < s->nodes + NODES_MAX; h++) {
+        h->mark.at_ms = h->at_ms;
+        h->mark.seq = h->seq;
+        h->mark.renewals = 0;
+    }
+}
+
+uint64_t silences_jump_ms(const struct silences *s)
+{
+    uint64_t least_ms = UINT64_MAX;
+
+    for (const struct heard *h = s->nodes; h < s->nodes + NODES_MAX; h++) {
+        /* The first renewal may have waited through an outage, and so look like a jump. */
+        if (h->mark.seq == 0 || h->mark.renewals < 2)
+            continue;
+        uint64_t expected_ms = h->mark.at_ms + (h->seq - h->mark.seq);
+        uint64_t ahead_ms = h->at_ms > expected_ms ? h->at_ms - expected_ms : 0;
+
+        if (ahead_ms < least_ms)
+            least_ms = ahead_ms;
+    }
+    return least_ms != UINT64_MAX ? least_ms : 0;
 }
 
 bool silence_outlasts_leases(const struct cluster *c, uint64_t from_ms, uint64_t to_ms)

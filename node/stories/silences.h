@@ -13,6 +13,11 @@ struct silences {
         uint64_t at_ms;
         uint64_t stall_ms;   /* The longest time without a command since then. */
         struct silence last; /* The last long one that has ended. */
+        uint64_t seq;        /* Of the renewal at `at_ms`: the node's own clock. 0: it came up. */
+        struct {
+            uint64_t at_ms, seq; /* As at silences_mark(); `seq` 0: unknown, or of another life. */
+            unsigned renewals;   /* Since then. */
+        } mark;
     } nodes[NODES_MAX];
     uint64_t command_ms; /* Stamp of the last command. */
 };
@@ -27,6 +32,11 @@ uint64_t silences_heard_ms(const struct silences *s, uint32_t node);
 struct silence silences_present(const struct silences *s, uint32_t node);
 /* Get the silence in which a lease of `node` may have run out a short while ago. */
 struct silence silences_recent(const struct silences *s, const struct cluster *c, uint32_t node);
+
+/* Get how far the stamps have run ahead of the nodes' own clocks since silences_mark(), as all
+ * nodes say that have lived and renewed since; 0: no node can tell yet. */
+uint64_t silences_jump_ms(const struct silences *s);
+void silences_mark(struct silences *s);
 
 /* Return whether every lease has run out at `to_ms` if the log has no command since `from_ms`.
  * Below level 3 the state does not know how long leases last, and the answer is false. */

@@ -45,12 +45,18 @@ static void crash(struct tale *t, const char *name, const char *text)
     report(t, name, (struct report){.event = REPORT_FAILED, .code = 1067, .text = text});
 }
 
-static void renew(struct tale *t, uint64_t after_ms, uint32_t id)
+/* The stamps say `after_ms`; the node's own clock says `own_ms` since its last renewal. */
+static void renew_by_clocks(struct tale *t, uint64_t after_ms, uint64_t own_ms, uint32_t id)
 {
     const struct node *n = care_node(&t->care, id);
-    const struct renewal renewal = {id, n->incarnation, n->renewed_seq + 1, 0};
+    const struct renewal renewal = {id, n->incarnation, n->renewed_seq + own_ms, 0};
 
     apply(t, after_ms, &(struct command){.kind = COMMAND_PULSE, .pulse.renewals = {&renewal, 1}});
+}
+
+static void renew(struct tale *t, uint64_t after_ms, uint32_t id)
+{
+    renew_by_clocks(t, after_ms, after_ms + 1, id);
 }
 
 static void start_node(struct tale *t, uint64_t after_ms, uint32_t id)
@@ -142,6 +148,47 @@ Test(stories, a_leader_whose_clock_is_ahead_makes_no_outage)
     expect_told(&t, 0, "c was lost. It was not heard of for 2.0 s.");
     expect_told(&t, 1, "g0 was started.  | g0 on a");
     tale_teardown(&t);
+}
+
+Test(stories, a_node_that_comes_back_after_a_jump_of_the_clock_makes_no_outage)
+{
+    struct tale t;
+
+    setup_with_leases(&t);
+    tale_lose(&t, B);
+    renew_by_clocks(&t, 60000, 250, A);
+    renew(&t, 250, A);
+    start_node(&t, 1000, B);
+    cr_expect_eq(chronicle_newest(t.chronicle)->kind, STORY_ARRIVAL);
+    tale_teardown(&t);
+}
+
+Test(stories, a_leader_that_restarts_under_a_successor_whose_clock_is_ahead_makes_no_outage)
+{
+    struct tale t;
+
+    setup_with_leases(&t);
+    renew_by_clocks(&t, 60000, 700, A);
+    renew(&t, 250, A);
+    start_node(&t, 0, C);
+    cr_expect_eq(chronicle_newest(t.chronicle)->kind, STORY_DEPARTURE);
+    tale_teardown(&t);
+}
+
+Test(stories, a_renewal_that_has_waited_through_an_outage_does_not_hide_it)
+{
+    for (unsigned fresh_ones = 0; fresh_ones < 2; fresh_ones++) {
+        struct tale t;
+
+        setup_with_leases(&t);
+        tale_lose(&t, B);
+        renew_by_clocks(&t, 60000, 250, A);
+        if (fresh_ones > 0)
+            renew_by_clocks(&t, 250, 60000, A);
+        start_node(&t, 0, B);
+        cr_expect_eq(chronicle_newest(t.chronicle)->kind, STORY_OUTAGE);
+        tale_teardown(&t);
+    }
 }
 
 /* --------------------------------------------------------------- failures */
