@@ -8,6 +8,7 @@ import json
 import os
 import pathlib
 import re
+import signal
 import subprocess
 import threading
 
@@ -404,3 +405,24 @@ def test_a_node_that_forgets_what_another_has_told_does_not_end_that(box):
             member.write_bytes(intact)
             cluster.script("start", "n2")
             box.wait(kind="node-trouble", state="ends")
+
+
+@pytest.mark.skipif(not os.environ.get("HOLDFAST_TEST_LONG"), reason="long: make test-web")
+def test_what_only_a_node_sees_that_is_down_and_runs_is_told_once(box):
+    """A node whose monitor hangs is Down, and still has the majority. Only n3 tells notices."""
+    box.program("note", box.note)
+    with WebCluster(lease_ms=None) as cluster, box.web(cluster, "n1"):
+        monitor = int((cluster.dir / "n3" / "monitor.pid").read_text())
+        os.kill(monitor, signal.SIGSTOP)
+        try:
+            box.wait(kind="node-down")
+            with box.web(cluster, "n3", alert_severity="notice"):
+                box.wait(kind="no-reserve")
+                with failed(cluster, "meanwhile"):
+                    box.wait(names=["meanwhile"])
+                box.wait(names=["meanwhile"], state="ends")
+                assert [m["state"] for m in box.told(kind="no-reserve")] == ["begins"]
+                os.kill(monitor, signal.SIGCONT)
+                box.wait(kind="no-reserve", state="ends")
+        finally:
+            os.kill(monitor, signal.SIGCONT)

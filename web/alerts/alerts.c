@@ -224,12 +224,22 @@ static uint32_t tell_for_all(struct round *r, const struct due *due, const struc
     return code;
 }
 
+/* Return whether an alert of which nothing was told yet must stay out of the ledger. A node may be
+ * Down although its daemon runs: the others would end for it what only it sees, again and again. */
+static bool begins_as_own(const struct round *r, const struct due *due)
+{
+    const struct web *web = r->alerts->web;
+
+    return !r->has_ledger || look_is_own(due->key) ||
+           (!look_is_common(web, due->item) && look_node_is_gone(web, r->look.teller.node));
+}
+
 /* Return whether an alert was tried. */
 static bool tell(struct round *r, const struct due *due)
 {
     struct value message = due_message(r, due), room;
-    bool is_own = value_get(&r->own_told, due->key) != NULL ||
-                  (due->told == NULL && (!r->has_ledger || look_is_own(due->key)));
+    bool is_own =
+        value_get(&r->own_told, due->key) != NULL || (due->told == NULL && begins_as_own(r, due));
 
     if (!is_own) {
         if (turn_is_held(r))
