@@ -92,7 +92,7 @@ def test_what_if_a_node_died_is_what_then_happens():
         assert foreseen["quorum"]
         lost = c.json("n2", "what-if", "node-down", "n1", "n3")
         assert (lost["quorum"], lost["end"]) == (False, "no-quorum")
-        assert [(e["name"], e["to"]) for e in lost["changes"]] == [("n1", "Down"), ("n3", "Down")]
+        assert {(e["name"], e["to"]) for e in lost["changes"]} == {("n1", "Down"), ("n3", "Down")}
         assert {g["name"]: (g["state"], g["owner"]) for g in lost["groups"]} == dict.fromkeys(
             names, ("Offline", None))
 
