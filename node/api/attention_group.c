@@ -132,7 +132,9 @@ static bool is_failed(const struct finder *f, struct finding *found)
     (void)f;
     if (r == NULL)
         return false;
-    found->cause = r->verdict.cause;
+    found->cause = r->maintenance ? CAUSE_FAILED : r->verdict.cause;
+    if (standing_has_failed_as_planned(g))
+        found->cause = CAUSE_IN_MAINTENANCE;
     found->since_ms = g->since_ms;
     return true;
 }
@@ -183,6 +185,13 @@ static void describe_failed(const struct finder *f, const struct fold *fold,
     item->detail = with_names(f, fold, failure_in_words(f, g));
     item->does = plan_after_failure(f, g);
     item->resource = is_one(fold) ? view_failed_resource(g)->name : NULL;
+    if (standing_has_failed_as_planned(g)) {
+        item->severity = SEVERITY_NOTICE;
+        item->title = is_one(fold) ? arena_printf(f->a, "%s is down in maintenance", g->name)
+                                   : arena_printf(f->a, "%u groups are down in maintenance",
+                                                  fold->names.count);
+        item->does = "recovers it when the maintenance ends";
+    }
     item->advice = ask_why(f, fold);
 }
 

@@ -136,13 +136,14 @@ static void offer_for_node(const struct finder *f, struct attention_item *item,
     }
 }
 
-/* Return whether a start of `g` could change anything: its node is up, and nothing else is planned
- * for it. */
+/* Return whether a start of `g` could change anything: its node is up, nobody works on it, and
+ * nothing else is planned for it. */
 static bool start_helps(const struct finder *f, const struct group *g)
 {
     const struct view v = {.cluster = f->facts->cluster};
 
     return g->operation.kind == OPERATION_NONE && g->resource_count > 0 &&
+           !standing_has_failed_as_planned(g) &&
            cluster_node(v.cluster, g->owner)->state != NODE_DOWN && !view_group_recovers(&v, g);
 }
 

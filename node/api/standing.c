@@ -63,6 +63,14 @@ const struct resource *standing_culprit(const struct group *g)
     return NULL;
 }
 
+bool standing_has_failed_as_planned(const struct group *g)
+{
+    for (unsigned i = 0; i < g->resource_count; i++)
+        if (g->resources[i]->state == RESOURCE_FAILED && !g->resources[i]->maintenance)
+            return false;
+    return g->state == GROUP_FAILED;
+}
+
 struct standing standing_of_group(const struct view *v, const struct group *g, bool quorum,
                                   struct arena *a)
 {
@@ -74,6 +82,8 @@ struct standing standing_of_group(const struct view *v, const struct group *g, b
         return (struct standing){SIGN_WARNING, "may still be ending"};
     if (operation_runs(&g->operation))
         return (struct standing){SIGN_BUSY, word_of_operation(v, g, a)};
+    if (standing_has_failed_as_planned(g))
+        return (struct standing){SIGN_OFF, "down in maintenance"};
     if (g->state == GROUP_FAILED)
         return view_group_recovers(v, g) ? (struct standing){SIGN_BUSY, "restarting"}
                                          : (struct standing){SIGN_CRITICAL, "Failed"};
@@ -108,6 +118,8 @@ enum sign standing_of_resource(const struct resource *r, bool quorum)
     enum resource_state state = resource_visible_state(r);
 
     if (state == RESOURCE_OFFLINE && !view_resource_is_wanted(r))
+        return SIGN_OFF;
+    if (quorum && state == RESOURCE_FAILED && r->maintenance)
         return SIGN_OFF;
     if (!quorum || state == RESOURCE_FAILED)
         return SIGN_CRITICAL;

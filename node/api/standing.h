@@ -21,6 +21,8 @@ bool standing_is_late(const struct group *g, uint64_t now_ms);
 /* Get the mark of such a group: critical if all of it is to run. */
 enum sign standing_sign_when_late(const struct group *g);
 enum sign standing_of_resource(const struct resource *r, bool quorum);
+/* Return whether `g` is Failed only by resources in maintenance: somebody works on them. */
+bool standing_has_failed_as_planned(const struct group *g);
 /* Get the first resource of `g` that is not as wanted; NULL: all are. */
 const struct resource *standing_culprit(const struct group *g);
 /* Return whether `n` is off for maintenance: it was paused, and then stopped in order. */

@@ -92,6 +92,17 @@ def test_a_failure_is_red_until_its_action_has_mended_it():
         assert seen["verdict"] == {"mark": "warning", "text": "loop keeps failing"}
         assert seen["attention"][0]["resource"] == "loop-0"
 
+        make_group(client, "tended", "n1")
+        client.wait_group("tended", "Online")
+        client.change("resource.maintenance", name="tended-0", on=True)
+        client.change("resource.fail", name="tended-0")
+        client.wait_group("tended", "Failed")
+        seen = client.ask("cluster.overview")
+        assert groups_of(seen)["tended"] == ("n1", "off", "down in maintenance")
+        assert [(i["severity"], i["actions"]) for i in seen["attention"]
+                if i["names"] == ["tended"]] == [("notice", [])]
+        assert seen["verdict"]["text"] == "loop keeps failing"
+
         client.change("group.create", name="n1")
         client.change("resource.create", name="n1", group="db", type="dummy")
         told = c.cli("n1", "why", "n1").stdout

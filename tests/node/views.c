@@ -490,6 +490,9 @@ Test(views, reasons_name_the_node_and_the_resource)
     view_group(&t.view, the_group(&t), true, &t.to.sink);
     v = value_get_map(written(&t), "why");
     expect_str(v, "cause_text", "ip has failed, and nothing more is under way");
+    view_group(&t.view, the_group(&t), true, &t.to.sink);
+    v = value_get_map(value_get_map(written(&t), "placement"), "why");
+    expect_str(v, "cause_text", "a was about to stop");
     stage_teardown(&t);
 }
 
