@@ -59,6 +59,7 @@ bool guard_admit(struct exchange *x)
     else if (!is_same_origin(x, host))
         http_problem(x, 403, ERROR_ACCESS_DENIED, "a page of another origin may change nothing");
     else if (!type_is_allowed(x))
-        http_problem(x, 415, ERROR_INVALID_PARAMETER, "send Content-Type: application/json");
+        http_problem(x, 415, ERROR_INVALID_PARAMETER,
+                     "send Content-Type: application/json, or application/toml for a definition");
     return x->status == 0;
 }

@@ -17,7 +17,8 @@ static void find_no_quorum(const struct finder *f)
     item->since_ms = facts->as_of_ms;
     if (facts->as_of_ms != 0) {
         item->text = "no quorum: nothing can be changed until a majority is up";
-        item->detail = "No service may run before the majority is back";
+        item->detail = "No service may run on this node. If it is only cut off, the others may "
+                       "have a majority and run the services: look there first";
         item->does = "ends the services of each node without a majority, and starts them again "
                      "when there is one";
     } else if (facts->has_data) {

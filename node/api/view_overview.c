@@ -41,7 +41,7 @@ struct overview {
     unsigned card_count, nodes_up;
     struct tile *tiles;   /* Owned; by card, then by name. */
     unsigned *first_tile; /* For each card and for the unplaced; then the number of tiles. */
-    unsigned tile_count, signs[SIGN_COUNT], failed, failing;
+    unsigned tile_count, signs[SIGN_COUNT], failed, failing, unconfirmed;
     struct arena arena;
 };
 
@@ -58,8 +58,10 @@ static struct standing standing_of_member(const struct overview *o, const struct
     if (v->peers == NULL)
         return (struct standing){SIGN_WARNING, "not known"};
     /* Without a leader a node dials all others, so a connection tells who is there. */
-    if (card->id == v->self || peers_speak_tls(v->peers, card->id, &tls))
+    if (card->id == v->self)
         return (struct standing){SIGN_WARNING, "has no majority"};
+    if (peers_speak_tls(v->peers, card->id, &tls))
+        return (struct standing){SIGN_WARNING, "is connected"};
     return (struct standing){SIGN_CRITICAL, "does not answer"};
 }
 
@@ -81,7 +83,7 @@ static void gather_cards(struct overview *o)
 }
 
 /* A node that is down runs nothing, but its groups stay on its card while they wait for it or for
- * their turn. Only a group that no node can take is unplaced. */
+ * their turn. Only a group that should run, and that no node can take, is unplaced. */
 static unsigned card_of(const struct overview *o, const struct group *g)
 {
     unsigned i = 0;
@@ -89,7 +91,8 @@ static unsigned card_of(const struct overview *o, const struct group *g)
     while (i < o->card_count && o->cards[i].id != g->owner)
         i++;
     if (i < o->card_count && o->facts.quorum && o->cards[i].node->state == NODE_DOWN &&
-        g->nowhere.why.index != 0 && g->ending_ms == 0 && !view_group_may_still_run(o->view, g))
+        g->persistent_online && g->nowhere.why.index != 0 && g->ending_ms == 0 &&
+        !view_group_may_still_run(o->view, g))
         return o->card_count;
     return i;
 }
@@ -156,6 +159,8 @@ static void gather_tiles(struct overview *o)
         }
         found[o->tile_count++] = (struct tile){g, standing, card_of(o, g), false};
         o->signs[standing.sign]++;
+        o->unconfirmed += standing.sign == SIGN_CRITICAL && g->state == GROUP_OFFLINE &&
+                          view_group_may_still_run(o->view, g);
         o->failed += standing.sign == SIGN_CRITICAL && g->state == GROUP_FAILED;
     }
     sort_tiles(o, found);
@@ -199,6 +204,8 @@ static struct standing worst_matter(struct overview *o)
     const unsigned *signs = o->signs;
     const struct attention_item *item;
 
+    if (o->unconfirmed > 0)
+        return of_groups(o, SIGN_CRITICAL, o->unconfirmed, "waits for fencing", "wait for fencing");
     if (signs[SIGN_CRITICAL] > o->failed)
         return of_groups(o, SIGN_CRITICAL, signs[SIGN_CRITICAL], "does not run", "do not run");
     if (o->failed > 0)
@@ -230,7 +237,8 @@ static const char *nodes_down(struct overview *o)
 static struct standing verdict_of(struct overview *o)
 {
     if (!o->facts.quorum)
-        return (struct standing){SIGN_CRITICAL, "There is no majority: nothing may run"};
+        return (struct standing){SIGN_CRITICAL,
+                                 "This node reaches no majority: nothing may run on it"};
     const struct standing worst = worst_matter(o);
     const char *down = nodes_down(o);
     if (down == NULL)

@@ -257,7 +257,8 @@ void view_risk(const struct view *v, const struct forecasts *f, bool current, st
     struct risks all = {0};
     enum danger worst = DANGER_NONE;
     uint64_t now_ms = cluster_now_ms(v->cluster);
-    const char *text = "There is no majority: nothing runs, and nothing can fail over.", *age = "";
+    const char *text = "Without a majority this node cannot tell what a failure would do.",
+               *age = "";
 
     gather(v, f, &all);
     for (unsigned i = 0; i < all.count; i++)

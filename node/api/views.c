@@ -498,8 +498,9 @@ void view_why_node(const struct view *v, const struct node *n, struct sink *s)
         if (concerns_node(g, n)) {
             bool explains = g->owner == n->id && explained++ < STAYS_TOLD_MAX;
 
-            sink_map(s, 8);
+            sink_map(s, 9);
             sink_kv_str(s, "name", g->name);
+            sink_kv_bool(s, "may_still_run", view_group_may_still_run(v, g));
             sink_kv_str(s, "stays", explains ? staying_after_drain(v->cluster, g, &a) : NULL);
             sink_kv_bool(s, "recovers", view_group_recovers(v, g));
             sink_kv_str(s, "state", group_state_name(g->state));

@@ -73,7 +73,7 @@ def test_the_loss_of_a_node_does_what_was_foretold(c):
     c.script("kill", "n2")
     with contextlib.closing(c.rpc("n1")) as rpc:
         answer = wait_for(lambda: not (r := rpc.call("cluster.risk", stale=True))["quorum"] and r)
-        assert answer["mark"] == "critical" and "no majority" in answer["text"]
+        assert answer["mark"] == "critical" and "Without a majority" in answer["text"]
         with pytest.raises(Refused, match="5925"):
             rpc.call("cluster.risk", timeout_ms=200)
 

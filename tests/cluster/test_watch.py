@@ -107,7 +107,7 @@ def test_the_page_follows_a_failover_though_its_own_node_is_the_one_killed():
             w.shows(r"1 of 1 group as wanted(.|\n)*✓ web")
 
             c.script("kill", "n3")
-            w.shows(r"as n2 sees it(.|\n)*There is no majority(.|\n)*✖ web +was Online")
+            w.shows(r"as n2 sees it(.|\n)*reaches no majority(.|\n)*✖ web +was Online")
             c.script("kill", "n2")
             w.shows(r"not live\n✖ No node answers")
             c.script("start")

@@ -58,7 +58,7 @@ def small(page, folder):
         take(page, folder, "past")
         page.press("Back to now", within="#past")
         cluster.script("kill", "n3")
-        page.wait_text("There is no majority")
+        page.wait_text("reaches no majority")
         take(page, folder, "no-majority")
 
 

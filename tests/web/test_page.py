@@ -121,6 +121,8 @@ class Tour(Visitor):
                 ("End maintenance…", "End the maintenance of nginx", "maintenance nginx off")]:
             self.open_resource("web", "nginx")
             page.press(label)
+            if "aintenance" in label:
+                page.wait_text("web Online on n1 Online on n1 no", within=DIALOG)
             self.confirm(order, command)
         self.open_resource("postgres", "pg-server")
         page.press("Stop…")
@@ -287,7 +289,8 @@ class Tour(Visitor):
         page.press("Restart postfix")
         page.wait_text("Done: mail is Online", within="#outcomes")
         self.cluster.script("kill", "n3")
-        self.assert_nothing_runs("There is no majority")
+        self.assert_nothing_runs("This node reaches no majority")
+        page.wait_text("the others may have a majority", within="#care")
         page.wait_text("How it stands now is not known", within="#outcomes")
         page.press("Dismiss", within="#outcomes")
         page.press("mail", within="#places")

@@ -144,6 +144,21 @@ class Remedies(Visitor):
         self.mend("n1 could not be fenced", "Fence it again…", "Fence n1",
                   outcome="Done: n1 was fenced")
 
+    def doubts_the_groups_of_an_unfenced_node(self):
+        page = self.page
+        self.change("node.set", name="n3", properties={"FencingRequired": 1})
+        self.change("group.online", name="backup", node="n3")
+        self.see("backup", "n3")
+        page.press("If it fails now", within=card("n3"))
+        page.wait_text("Offline (unconfirmed) on n3", within=DIALOG)
+        self.close_dialogs()
+        self.cluster.script("kill", "n3")
+        page.wait_text("1 group waits for fencing, and n3 is down", within="#verdict")
+        for name in ("backup", "n3"):
+            page.press(name, within="#places")
+            page.wait_text("Offline (unconfirmed) on n3", within=DIALOG)
+            self.close_dialogs()
+
     def goes_to_moments(self):
         page = self.page
         page.press("As it was…", within="header")
@@ -184,4 +199,5 @@ def test_each_remedy_is_one_button_and_its_preview(look):
         tour.loses_a_node_that_cannot_be_fenced()
         tour.goes_to_moments()
         tour.ends_a_quarantine()
+        tour.doubts_the_groups_of_an_unfenced_node()
         tour.client.close()

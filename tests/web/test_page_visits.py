@@ -129,7 +129,7 @@ def test_a_visitor_logs_in_and_gets_the_buttons_of_the_role(cluster, page):
         page.open(web, "#why=group:ci-1")
         for label in ("Use a token", "Use name and password", "Use a token"):
             page.press(label, within="#login")
-        page.keys(token(cluster, "reader", "read"))
+        page.keys(" ", token(cluster, "reader", "read"), " ")
         page.press("Log in", within="#login")
         page.wait_text("holdfast why ci-1", within=DIALOG)
         page.press("Close")
@@ -202,7 +202,7 @@ def test_a_dialog_has_an_address_and_shows_properties_but_no_secret(cluster, pag
     page.press(name)
     assert page.driver.current_url == f"{web.url}/#why=resource:{quote(name, safe=':')}"
     page.driver.refresh()
-    page.wait_text(f"{name} process", "CommandLine sleep 77", "StopTimeout 40000 ms",
+    page.wait_text(f"{name} process", "CommandLine sleep 77", "StopTimeout 40 s",
                    "RestartAction none", "key=********", within=DIALOG)
     assert "hush" not in page.driver.page_source
     page.check()

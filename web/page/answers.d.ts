@@ -114,7 +114,7 @@ interface WhyAnswer {
     resource?: string;
     group?: Group;
     node?: ClusterNode;
-    groups?: {name: string, state?: string, owner?: string, stays?: string, placed?: Why}[];
+    groups?: {name: string, state?: string, owner?: string, stays?: string, may_still_run?: boolean, placed?: Why}[];
     stays?: string;
     failures?: {resource: string, node?: string, text?: string}[];
 }
@@ -150,6 +150,7 @@ interface Resource {
     text?: string;
     locked?: boolean;
     maintenance?: boolean;
+    may_still_run?: boolean;
     providers?: string[];
     why?: Why;
     verdict?: Why;

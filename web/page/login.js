@@ -5,7 +5,7 @@ import { dropDialogs } from './dialog.js';
 import { h } from './dom.js';
 import { follow } from './follow.js';
 import { forgetOutcomes } from './outcome.js';
-import { button, mark, note, sentence } from './parts.js';
+import { button, mark, note, prose, sentence } from './parts.js';
 import { forgetPeers, knownPeers } from './peers.js';
 import { redraw, send, state } from './state.js';
 
@@ -122,9 +122,11 @@ const field = (label, name, type, autocomplete) =>
 /** @type {(event: SubmitEvent) => void} */
 function submit(event) {
     const form = /** @type {HTMLFormElement} */ (event.target);
+    const given = Object.fromEntries(new FormData(form));
 
     event.preventDefault();
-    logIn(Object.fromEntries(new FormData(form)));
+    // A token that is copied from a terminal often brings a blank along.
+    logIn(byToken ? { token: String(given.token).trim() } : given);
     form.reset();
 }
 
@@ -148,7 +150,7 @@ export function loginView() {
         h('h1', {}, 'Holdfast', cluster && h('span.quiet', {}, ` ${cluster}`)),
         h('p.quiet', {}, byToken ? `Log in to ${node} with a token.` :
             `Log in with your account on ${node}.`),
-        h('div', { role: 'alert' }, state.login && note('warning', state.login)), fields,
+        h('div', { role: 'alert' }, state.login && note('warning', prose(state.login))), fields,
         h('button.main', {}, 'Log in'),
         button(byToken ? 'Use name and password' : 'Use a token', switchForm, 'link'),
         state.anybody !== 'none' && button('Go on without a login', resume, 'link'));

@@ -50,6 +50,12 @@ const STATE_WORDS = {
 /** @type {(state?: string) => string} */
 export const stateText = (state = '') => STATE_WORDS[state] ?? state;
 
+/**
+ * A group or resource of a lost node may still run there, although its state is Offline.
+ * @type {(thing: {may_still_run?: boolean}) => string}
+ */
+export const doubtText = thing => thing.may_still_run ? ' (unconfirmed)' : '';
+
 /** @type {(text?: string) => string} */
 export const ended = text => text ? text.replace(/([^.!?…])$/, '$1.') : '';
 
@@ -94,7 +100,9 @@ export const cutTable = (titles, items, row, most = 100) => [
 ];
 
 /** The rules of placement that count groups. Other rules' numbers add nothing to the text. */
-const COUNTING_RULES = ['anti-affinity', 'anti-affinity-rack', 'anti-affinity-site', 'affinity', 'more-loaded'];
+const COUNTING_RULES = [
+    'anti-affinity', 'anti-affinity-rack', 'anti-affinity-site', 'affinity', 'more-loaded',
+];
 
 /** @type {(candidates?: Candidate[]) => View} */
 export function candidateTable(candidates) {

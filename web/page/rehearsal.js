@@ -4,7 +4,7 @@ import { path, problemOf, read, request } from './api.js';
 import { duration } from './clock.js';
 import { openDialog } from './dialog.js';
 import { h } from './dom.js';
-import { commandLine, cutTable, ended, mark, note, stateText } from './parts.js';
+import { commandLine, cutTable, doubtText, ended, mark, note, stateText } from './parts.js';
 
 /**
  * @typedef {import('./dom.js').View} View
@@ -12,6 +12,8 @@ import { commandLine, cutTable, ended, mark, note, stateText } from './parts.js'
  */
 
 const QUEUED = 5959;
+/** The message of this code calls the node active, also if it is down. */
+const NOT_EVICTED = 5009;
 const ACCEPTED = [0, 997, 5024, QUEUED];
 const PLANNED = ['move', 'failback', 'node-drained', 'node-resumed', 'node-stopped'];
 const UNPLANNED = ['node-lost'];
@@ -61,6 +63,9 @@ export function rehearser(planned) {
  */
 export function refusalOf({ replies }) {
     const reply = replies?.find(({ code }) => !ACCEPTED.includes(code));
+
+    if (reply?.code === NOT_EVICTED && reply.detail)
+        return reply.detail;
     return reply ? [reply.message ?? reply.code, reply.detail].filter(Boolean).join(': ') : '';
 }
 
@@ -104,6 +109,7 @@ function thenView(group, drained) {
     return [
         isStranded(group) && mark('warning'),
         stateText(group.state),
+        doubtText(group),
         group.owner && ` on ${group.owner}`,
         group.wait && h('span.quiet', {}, ` (waits: ${group.wait})`),
     ];
@@ -111,7 +117,7 @@ function thenView(group, drained) {
 
 /** @type {(forecast: Forecast, drained?: string) => View} */
 function groupTable(forecast, drained) {
-    const stops = forecast.changes?.filter(e => e.object === 'resource' &&
+    const stops = forecast.changes?.filter(e => e.object === 'resource' && e.to !== e.from &&
         (e.from === 'Online' || e.from === 'OfflinePending'));
     const stopped = new Set(stops?.map(event => event.group));
     /** @type {(group: RehearsedGroup) => number} */

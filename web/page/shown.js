@@ -37,7 +37,8 @@ function silence(node) {
         return {
             ...item,
             title: `The daemon of ${node} does not answer`,
-            text: 'If the daemon does not come back at once, the other nodes take over its groups.',
+            text: 'It has failed, was stopped, or its node was evicted. If the node still has ' +
+                'groups, the others take them over, unless the daemon comes back at once.',
             advice: `${elsewhere}. On ${node}, look at \`systemctl status holdfastd\``,
         };
     }

@@ -34,7 +34,9 @@ export function effectText({ text }) {
 
 /** @type {(events: ClusterEvent[]) => View} */
 function choicesView(events) {
-    const choices = events.filter(event => event.candidates?.length);
+    // A group that has waited was placed more than once: its last placement counts.
+    const placements = events.filter(event => event.candidates?.length);
+    const choices = [...new Map(placements.map(event => [event.name, event])).values()];
 
     return choices.length > 0 && [
         h('h3', {}, 'The nodes that were considered'),

@@ -29,6 +29,17 @@ function propertyOf({ type }, name) {
 }
 
 /**
+ * Returns a time in the largest unit that keeps it whole.
+ * @type {(value: number, unit: string) => string}
+ */
+function amountText(value, unit) {
+    const ms = value * UNIT_MS[unit];
+    const whole = Object.entries(UNIT_MS).reverse().find(([, size]) => ms > 0 && ms % size === 0);
+
+    return whole ? `${ms / whole[1]} ${whole[0]}` : `${value} ${unit}`;
+}
+
+/**
  * The daemon has masked the values of secrets already.
  * @type {(resource: Resource, name: string, value: unknown) => string}
  */
@@ -38,7 +49,7 @@ export function valueText(resource, name, value) {
 
     if (Array.isArray(value))
         return value.join('\n');
-    return word ?? (unit && typeof value === 'number' ? `${value} ${unit}` : String(value));
+    return word ?? (unit && typeof value === 'number' ? amountText(value, unit) : String(value));
 }
 
 /** @type {(resource: Resource) => number} */

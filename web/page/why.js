@@ -40,7 +40,7 @@ export const stateWord = (answer, state = 'not known') =>
 
 /** @type {(answer: WhyAnswer) => View} */
 export const oldNote = answer => isOld(answer) &&
-    note('critical', 'There is no majority: this is the last that the node knew.');
+    note('critical', 'This node reaches no majority: this is the last that it knew.');
 
 /** @type {(answer: WhyAnswer) => View} */
 export const askedView = ({ asked }) => asked &&

@@ -9,6 +9,7 @@ import {
     candidateTable,
     commandLine,
     cutTable,
+    doubtText,
     ended,
     mark,
     note,
@@ -70,7 +71,10 @@ function resourcesView(answer, resources) {
     /** @type {(resource: Resource) => View[]} */
     const row = r => [
         [resourceMark(answer, r), button(r.name, () => showResource(r.name), 'link')],
-        [stateWord(answer, r.state), r.maintenance && ', in maintenance', r.locked && ', locked'],
+        [
+            stateWord(answer, r.state), doubtText(r), r.maintenance && ', in maintenance',
+            r.locked && ', locked',
+        ],
         typeName(r),
         r.providers?.join(', '),
     ];
@@ -93,10 +97,11 @@ function body(answer) {
     const explained = state === 'Online' || state === 'Failed' || old;
     return [
         oldNote(answer),
-        h('p', {}, stateWord(answer, state), owner && ` on ${owner}`,
+        h('p', {}, stateWord(answer, state), doubtText(group), owner && ` on ${owner}`,
             !old && lasting(group.since_ms),
             group.persistent && `; wanted ${group.persistent}`, '.'),
-        !old && itemNotes(shown(), item => ['group-failing', 'group-late'].includes(item.kind ?? ''),
+        !old && itemNotes(shown(),
+            item => ['group-failing', 'group-late'].includes(item.kind ?? ''),
             group.name),
         !old && [resources.map(failureView), nextView(group)],
         !explained && because(`It is ${stateText(state)}`, group.why),

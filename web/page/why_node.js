@@ -8,6 +8,7 @@ import {
     commandLine,
     counted,
     cutTable,
+    doubtText,
     ended,
     mark,
     note,
@@ -56,11 +57,12 @@ function quarantineView({ quarantined_until_ms: untilMs, departures, departures_
 }
 
 /** @type {(node: ClusterNode) => View} */
-const troubleView = ({ state, trouble, exposed, drain, fencing }) => [
+const troubleView = ({ state, why, trouble, exposed, drain, fencing }) => [
     trouble && note('warning', prose(sentence(trouble))),
     exposed && note('notice', h('strong', {}, 'Services could outlive Holdfast. '),
         'If every process of Holdfast there is killed at once, they run on, and may run twice: ',
-        prose(ended(exposed)), state === 'Down' && ' Unless it is off, look there now.'),
+        prose(ended(exposed)), state === 'Down' && why?.cause !== 'node-stopped' &&
+        ' Unless it is off, look there now.'),
     drain === 'in-progress' && note('busy', 'It is being drained.'),
     fencing === 'under-way' && note('busy', 'It is being fenced.'),
 ];
@@ -104,7 +106,7 @@ function body(answer) {
         groups.length > 0 && h('h3', {}, 'Its groups, and those that a drain took away'),
         cutTable(['Group', 'State', 'Came there because'], groups, group => [
             button(group.name, () => showGroup(group.name), 'link'),
-            [stateWord(answer, group.state), group.owner && ` on ${group.owner}`],
+            [stateWord(answer, group.state), doubtText(group), group.owner && ` on ${group.owner}`],
             group.placed?.cause_text,
         ]),
         askedView(answer),

@@ -4,7 +4,7 @@ import { lasting, until } from './clock.js';
 import { openDialog } from './dialog.js';
 import { h } from './dom.js';
 import { logButton } from './logs.js';
-import { because, commandLine, ended, mark, note } from './parts.js';
+import { because, commandLine, doubtText, ended, mark, note } from './parts.js';
 import { actionButton } from './preview.js';
 import { typeName, valueText } from './types.js';
 import { askWhyWithTypes, isOld, oldNote, stateWord } from './why.js';
@@ -25,7 +25,8 @@ const MARK_OF_STATE = {
 
 /** @type {(answer: WhyAnswer, resource?: Resource) => View} */
 export const resourceMark = (answer, resource) =>
-    mark(isOld(answer) ? 'unknown' : MARK_OF_STATE[resource?.state ?? '']);
+    mark(isOld(answer) || resource?.may_still_run ? 'unknown' :
+        MARK_OF_STATE[resource?.state ?? '']);
 
 /** @type {(answer: WhyAnswer) => Resource|undefined} */
 const resourceOf = answer => answer.group?.resources?.find(({ name }) => name === answer.resource);
@@ -66,7 +67,8 @@ function body(answer) {
     const word = stateWord(answer, state);
     return [
         oldNote(answer),
-        h('p', {}, word, owner && ` on ${owner}`, !isOld(answer) && lasting(since_ms),
+        h('p', {}, word, doubtText(resource), owner && ` on ${owner}`,
+            !isOld(answer) && lasting(since_ms),
             `, in group ${answer.group?.name}.`,
             providers?.length && ` It needs ${providers.join(', ')}.`,
             possible && ` It may run only on ${possible.join(', ') || 'no node'}.`),
