@@ -12,6 +12,7 @@
 #include "consensus/loan.h"
 #include "consensus/pieces.h"
 #include "consensus/transport_private.h"
+#include "consensus/underway.h"
 #include "net/rpc.h"
 #include "net/tls.h"
 
@@ -32,6 +33,7 @@ struct outlet {
     struct loan loan;        /* Wire 1. */
     struct pieces *pieces;   /* The snapshot on its way, */
     struct letter snapshot;  /* and its message. */
+    struct underway underway;
     uint64_t dial_due_ms;
     uv_timer_t timer;
     struct outlet *next;
@@ -159,6 +161,7 @@ static void disconnect(struct outlet *o, bool gently)
         channel_close(o->serving, gently);
     o->serving = NULL;
     o->conn = NULL;
+    o->underway = (struct underway){0};
     loan_end(&o->loan);
 }
 
@@ -265,15 +268,23 @@ struct outlet *outlet_of(struct transport *t, uint32_t id)
 
 void outlet_send(struct outlet *o, const struct raft_message *m, struct raft_io_send *req)
 {
+    struct letter l = {.message = *m, .req = req};
+    bool must_wait = o->outbox.count > 0 || !has_room(o);
+
     if (o->address == NULL || strcmp(o->address, m->server_address) != 0) {
         free(o->address);
         o->address = xstrdup(m->server_address);
     }
-    if (o->outbox.count == 0 && has_room(o)) {
-        post(o, &(struct letter){.message = *m, .req = req});
+    if (m->type == RAFT_APPEND_ENTRIES && o->conn != NULL &&
+        !underway_trim(&o->underway, &l.message.append_entries, must_wait)) {
+        receipts_add(&o->transport->receipts, req);
         return;
     }
-    outbox_put(&o->outbox, m, req, now_of(o));
+    if (!must_wait) {
+        post(o, &l);
+        return;
+    }
+    outbox_put(&o->outbox, &l.message, req, now_of(o));
     if (o->outbox.count == 1)
         go_on_in(o, 0);
 }

@@ -69,6 +69,34 @@ Test(outlet, many_entries_wait_uncopied_and_no_heartbeat_overtakes_them)
     stage_teardown(&s);
 }
 
+Test(outlet, entries_are_repeated_only_when_the_connection_is_idle)
+{
+    enum { ENTRIES = 100 };
+    struct raft_entry two[] = {{.term = 2, .type = RAFT_COMMAND, .buf = {zeros, 8}},
+                               {.term = 3, .type = RAFT_COMMAND, .buf = {zeros, 8}}};
+    struct raft_message overlapping = with_entry(ENTRIES);
+    struct stage s;
+
+    overlapping.append_entries.entries = two;
+    overlapping.append_entries.n_entries = 2;
+    stage_setup(&s);
+    stage_settle(&s);
+    for (raft_index first = 1; first <= 3; first++)
+        for (raft_index i = first; i <= ENTRIES; i++)
+            stage_send(&s, with_entry(i));
+    stage_send(&s, overlapping);
+    STAGE_UNTIL(&s, s.receipts == s.sent);
+    stage_settle(&s);
+    cr_assert_eq(s.far.heard_count, ENTRIES + 1);
+    const struct raft_append_entries *rest = &s.far.heard[ENTRIES].append_entries;
+    cr_expect(rest->prev_log_index == ENTRIES + 1 && rest->prev_log_term == 2);
+    cr_expect_eq(rest->n_entries, 1);
+    for (raft_index i = 1; i <= ENTRIES; i++)
+        stage_send(&s, with_entry(i));
+    STAGE_UNTIL(&s, s.far.heard_count == 2 * ENTRIES + 1);
+    stage_teardown(&s);
+}
+
 Test(outlet, messages_beyond_the_limit_are_answered_and_lost)
 {
     struct stage s;
