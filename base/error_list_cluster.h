@@ -36,7 +36,8 @@ ERROR_ENTRY(5020, ERROR_QUORUM_RESOURCE, "not allowed on the quorum resource", "
 ERROR_ENTRY(5021, ERROR_NOT_QUORUM_CAPABLE, "the resource cannot be the quorum", "")
 ERROR_ENTRY(5022, ERROR_CLUSTER_SHUTTING_DOWN, "the cluster is shutting down", "")
 ERROR_ENTRY(5023, ERROR_INVALID_STATE, "the state does not allow this now",
-            "look at the state and try again when it no longer reads Pending")
+            "`holdfast resource offline NAME --force` ends a start or stop that hangs; otherwise "
+            "try again when it no longer reads Pending")
 ERROR_ENTRY(5024, ERROR_RESOURCE_PROPERTIES_STORED,
             "stored; takes effect the next time it comes online",
             "bring it offline and online again")

@@ -18,13 +18,14 @@ static const char *quoted(struct arena *a, const char *word)
 }
 
 /* Get the command line of an action. Commands are named as their calls are, and a parameter that is
- * true is the switch of its name; only `on` is a word. */
+ * true is the switch of its name; only `on` is a word. The only `flags` that an action has are
+ * those of --force. */
 static const char *command_line(struct arena *a, const struct value *action)
 {
     const struct value *params = value_get_map(action, "params");
     const char *method = field_text(action, "method"), *name = field_text(params, "name");
     size_t noun = strcspn(method, ".");
-    const char *switches = "", *last = "";
+    const char *switches = value_get(params, "flags") != NULL ? " --force" : "", *last = "";
 
     for (uint32_t i = 0; params != NULL && i < params->len; i++) {
         const struct value_pair *pair = &params->pairs[i];

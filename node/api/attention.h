@@ -113,6 +113,7 @@ struct attention_action {
     const char *name;   /* The parameter `name`. */
     const char *option; /* One more parameter, which has `option_value`; NULL: none. */
     bool option_value;
+    uint32_t flags;   /* The parameter `flags`; 0: none. */
     bool destructive; /* The call cannot be undone. */
 };
 

@@ -154,6 +154,16 @@ static void offer_for_lack(const struct finder *f, struct attention_item *item,
         offer(item, arena_printf(f->a, "Start %s", r->name), "resource.online", r->name);
 }
 
+/* A start or stop is never interrupted by a cancel, but by a termination. */
+static void offer_termination(const struct finder *f, struct attention_item *item)
+{
+    struct attention_action *action = offer(
+        item, arena_printf(f->a, "Terminate %s", item->resource), "resource.offline", item->resource);
+
+    action->flags = RESOURCE_OFFLINE_FORCE_WITH_TERMINATION;
+    action->destructive = true;
+}
+
 static void offer_for_group(const struct finder *f, struct attention_item *item,
                             const struct group *g)
 {
@@ -163,6 +173,8 @@ static void offer_for_group(const struct finder *f, struct attention_item *item,
     if (item->kind == ATTENTION_GROUP_QUEUED)
         offer(item, alone ? "Cancel" : arena_printf(f->a, "Cancel for %s", it), "group.cancel",
               g->name);
+    else if (item->kind == ATTENTION_GROUP_LATE && item->resource != NULL)
+        offer_termination(f, item);
     else if (!start_helps(f, g))
         return;
     else if (item->kind == ATTENTION_GROUP_FAILED)

@@ -18,7 +18,7 @@ struct standing standing_of_group(const struct view *v, const struct group *g, b
                                   struct arena *a);
 /* Return whether `g` has been Pending for STANDING_LATE_MS, with nothing else to be told of it. */
 bool standing_is_late(const struct group *g, uint64_t now_ms);
-/* Get the mark of such a group: critical if all of it is to run. */
+/* Get the mark of such a group: critical unless a stop was asked for. */
 enum sign standing_sign_when_late(const struct group *g);
 enum sign standing_of_resource(const struct resource *r, bool quorum);
 /* Return whether `g` is Failed only by resources in maintenance: somebody works on them. */

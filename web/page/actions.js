@@ -54,6 +54,8 @@ const ACTIONS = {
         route: 'groups/cancel',
         role: 'operate',
         says: p => `Cancel the operation of ${p.name}`,
+        means: () => 'If another operation waits behind it, only that one is dropped. ' +
+            'A start or stop that has begun is finished, and then undone.',
     },
     'resource.online': { route: 'resources/online', role: 'operate', says: p => `Start ${p.name}` },
     'resource.offline': {

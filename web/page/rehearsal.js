@@ -92,7 +92,7 @@ function interruption(group, { awayMs }, stopped) {
         stays = group.owner === group.owner_before;
 
     if (group.state_before === 'Pending' && group.state === 'Online' && stopped.has(group.name))
-        return 'yes: it finishes stopping, then starts again';
+        return 'yes, until it has started again';
     if (!runsNow(group) || (stays && !stopped.has(group.name)))
         return 'no';
     if (group.state !== 'Online' && group.state !== 'PartialOnline')
