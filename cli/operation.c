@@ -7,6 +7,22 @@
 #include "cli/call.h"
 #include "cli/output.h"
 
+/* A drain that waits for a busy group has no operation meanwhile. Returns whether there is one. */
+static bool tell_drains(struct cli *cli)
+{
+    const struct value *nodes = cli_read_quietly(cli, "node.list", NULL);
+    bool any = false;
+
+    for (uint32_t i = 0; nodes != NULL && nodes->type == VALUE_ARRAY && i < nodes->len; i++) {
+        if (!value_is_str(value_get(&nodes->items[i], "drain"), "in-progress"))
+            continue;
+        fprintf(cli->io->out, "node %s is being drained\n",
+                text_field(&cli->arena, &nodes->items[i], "name"));
+        any = true;
+    }
+    return any;
+}
+
 int run_operation_list(struct cli *cli)
 {
     static const struct column columns[] = {
@@ -31,7 +47,8 @@ int run_operation_list(struct cli *cli)
     if (cli_has(cli, OPTION_JSON))
         return json_print_value(cli, list);
     if (list->type != VALUE_ARRAY || list->len == 0) {
-        fputs("nothing is under way\n", cli->io->out);
+        if (!tell_drains(cli))
+            fputs("nothing is under way\n", cli->io->out);
         return CLI_DONE;
     }
     table_init(&t, a, columns, 10);
@@ -50,6 +67,7 @@ int run_operation_list(struct cli *cli)
     }
     table_print(&t, cli);
     table_release(&t);
+    tell_drains(cli);
     return CLI_DONE;
 }
 

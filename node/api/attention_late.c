@@ -49,7 +49,9 @@ void attention_describe_late(const struct finder *f, const struct fold *fold,
                                 attention_time_since(f, r->since_ms));
     item->text = arena_printf(f->a, "%s: %s", item->text, item->detail);
     item->does = arena_printf(f->a, "waits for %s as long as its PendingTimeout allows", r->name);
-    item->advice = arena_printf(f->a, "read `holdfast resource logs %s`; if it gets nowhere, "
- "`holdfast resource offline --force %s` ends it at once", r->name, r->name);
+    item->advice = arena_printf(f->a,
+                                "read `holdfast resource logs %s`; if it gets nowhere, "
+                                "`holdfast resource offline --force %s` ends it at once",
+                                r->name, r->name);
     item->resource = r->name;
 }

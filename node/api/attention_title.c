@@ -157,8 +157,9 @@ static void offer_for_lack(const struct finder *f, struct attention_item *item,
 /* A start or stop is never interrupted by a cancel, but by a termination. */
 static void offer_termination(const struct finder *f, struct attention_item *item)
 {
-    struct attention_action *action = offer(
-        item, arena_printf(f->a, "Terminate %s", item->resource), "resource.offline", item->resource);
+    struct attention_action *action =
+        offer(item, arena_printf(f->a, "Terminate %s", item->resource), "resource.offline",
+              item->resource);
 
     action->flags = RESOURCE_OFFLINE_FORCE_WITH_TERMINATION;
     action->destructive = true;

@@ -129,6 +129,9 @@ static void write_operations(const struct view *v, struct sink *s)
         if (op->since_ms < oldest_ms)
             oldest_ms = op->since_ms;
     }
+    for (const struct node *n = NULL; (n = cluster_next_node(v->cluster, n)) != NULL;)
+        if (n->drain == DRAIN_IN_PROGRESS && n->drain_why.stamp_ms < oldest_ms)
+            oldest_ms = n->drain_why.stamp_ms;
     sink_kv_uint(s, "operations_waiting", waiting);
     sink_kv_uint(s, "operation_oldest_ms", now_ms - oldest_ms);
 }

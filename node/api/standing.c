@@ -108,7 +108,8 @@ bool standing_is_late(const struct group *g, uint64_t now_ms)
 
 enum sign standing_sign_when_late(const struct group *g)
 {
-    return g->persistent_online && g->operation.kind != OPERATION_OFFLINE ? SIGN_CRITICAL : SIGN_WARNING;
+    return g->persistent_online && g->operation.kind != OPERATION_OFFLINE ? SIGN_CRITICAL
+                                                                          : SIGN_WARNING;
 }
 
 /* -------------------------------------------------------- resources, nodes */

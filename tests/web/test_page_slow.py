@@ -32,7 +32,7 @@ def test_a_cancelled_move_says_that_its_stop_goes_on():
         page.wait_text("Under way…", "moving to")
         page.press("slow", within="#places")
         page.press("Cancel its operation…")
-        page.wait_text("it finishes stopping, then starts again", within=DIALOG)
+        page.wait_text("yes, until it has started again", within=DIALOG)
         page.press("Cancel the operation of slow")
         page.wait_text("It was cancelled, and is being undone")
 
@@ -49,3 +49,21 @@ def test_a_start_that_hangs_needs_care_after_two_minutes():
         wait_for(lambda: Scrape(web).by("holdfast_group_as_wanted", "group") == {"db": 0})
         assert "group db has been Pending for 2 min" in cluster.cli(
             "n1", "cluster", "status", check=False).stdout
+        page.press("Terminate db-server…", within="body")
+        page.wait_text("This would happen", "holdfast resource offline db-server --force",
+                       within=DIALOG)
+        page.press("Stop db-server")
+        wait_for(lambda: cluster.json("n1", "resource", "show", "db-server")["state"] == "Offline")
+
+
+def test_a_drain_that_waits_for_a_restart_is_under_way():
+    with WebCluster() as cluster:
+        client = Client(cluster)
+        start(client, "db")
+        wait_for(lambda: client.ask("group.get", name="db")["state"] == "Online")
+        client.change("resource.set", name="db-server", properties={"HangOnline": 1})
+        client.change("resource.fail", name="db-server")
+        wait_for(lambda: client.ask("resource.get", name="db-server")["state"] == "OnlinePending")
+        client.change("node.pause", name="n1", drain=True)
+        assert cluster.cli("n2", "operation", "list").stdout == "node n1 is being drained\n"
+        wait_for(lambda: Scrape(cluster.web("n1")).value("holdfast_operation_oldest_seconds") > 0)
