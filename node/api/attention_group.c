@@ -204,6 +204,19 @@ static bool is_offline(const struct finder *f, struct finding *found)
     return g->state == GROUP_OFFLINE && g->persistent_online && !may_still_run(f, g);
 }
 
+/* Get a node that was passed over for `g` because it is paused, and still is; NULL: none. */
+static const struct node *paused_candidate(const struct finder *f, const struct group *g)
+{
+    for (unsigned i = 0; i < g->nowhere.candidate_count; i++) {
+        const struct node *n = cluster_node(f->facts->cluster, g->nowhere.candidates[i].node);
+
+        if (g->nowhere.candidates[i].rule == PLACEMENT_PAUSED && n != NULL &&
+            n->state == NODE_PAUSED)
+            return n;
+    }
+    return NULL;
+}
+
 static void describe_offline(const struct finder *f, const struct fold *fold,
                              struct attention_item *item)
 {
@@ -222,6 +235,11 @@ static void describe_offline(const struct finder *f, const struct fold *fold,
     if (view_group_recovers(&v, g))
         item->does = arena_printf(f->a, "starts group %s when its wait is over", g->name);
     item->advice = ask_why(f, fold);
+
+    const struct node *paused = paused_candidate(f, g);
+    if (paused != NULL)
+        item->advice = arena_printf(f->a, "%s is paused, so `holdfast node resume %s` may help; %s",
+                                    paused->name, paused->name, item->advice);
 }
 
 /* Return whether `g` is Failed, and nothing starts it before `until_ms`. */

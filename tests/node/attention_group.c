@@ -95,7 +95,10 @@ Test(attention_group, groups_without_a_node_are_one_item)
     order(COMMAND_NODE_PAUSE, "b");
     order(COMMAND_NODE_PAUSE, "c");
     care_node_lost(&t, A);
-    care_expect(&t, "group-offline:waits-for-node", "groups db, web have been Offline for up");
+    cr_expect_str_eq(
+        care_expect(&t, "group-offline:waits-for-node", "groups db, web have been Offline for up")
+            ->advice,
+        "b is paused, so `holdfast node resume b` may help; `holdfast why db`");
 }
 
 Test(attention_group, groups_that_wait_for_a_budget_are_one_item)
