@@ -42,6 +42,23 @@ tests:
         exp_samples:
           - {value: 1, labels: '{alertname="HoldfastUnreachable",job="holdfast-east",severity="critical"}'}
 
+  - name: a node that is up and cannot be scraped raises an alert, one that is down does not
+    interval: 1m
+    input_series:
+      - {series: 'up{job="holdfast",instance="a"}', values: 1x20}
+      - {series: 'up{job="holdfast",instance="b"}', values: '0+0x20'}
+      - {series: 'holdfast_node_up{job="holdfast",instance="a",node="n1"}', values: 1x20}
+      - {series: 'holdfast_node_up{job="holdfast",instance="a",node="n2"}', values: 0+0x9 1x10}
+    alert_rule_test:
+      - {eval_time: 14m, alertname: HoldfastNodeNotScraped}
+      - eval_time: 16m
+        alertname: HoldfastNodeNotScraped
+        exp_alerts:
+          - exp_labels: {job: holdfast, instance: b, severity: warning}
+            exp_annotations:
+              summary: b cannot be scraped, although more nodes are up than answer
+              action: Check holdfast-web there, and whether it has a new certificate.
+
   - name: a reboot raises nothing; a node that stays away does, and later the missing reserve
     interval: 1m
     input_series:

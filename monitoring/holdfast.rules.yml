@@ -87,6 +87,17 @@ groups:
 
   - name: holdfast-nodes
     rules:
+      # A target has no node's name, so the rule counts: fewer answer than the cluster has up.
+      - alert: HoldfastNodeNotScraped
+        expr: >-
+          up{job=~"holdfast.*"} == 0 and on (job)
+          sum by (job) (up) < sum by (job) (max by (job, node) (holdfast_node_up))
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} cannot be scraped, although more nodes are up than answer"
+          action: Check holdfast-web there, and whether it has a new certificate.
+
       - alert: HoldfastDaemonDown
         expr: >-
           holdfast_daemon_up == 0 unless on (job, instance)

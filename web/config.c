@@ -40,7 +40,17 @@ static const char *set_listen(const char *value, void *field)
 {
     struct address *a = field;
 
-    return address_parse(value, WEB_PORT, a) == 0 && !a->is_unix ? NULL : "HOST or HOST:PORT";
+    if (address_parse(value, WEB_PORT, a) != 0 || a->is_unix)
+        return "HOST or HOST:PORT";
+    return a->host[strspn(a->host, "0123456789")] != '\0'
+               ? NULL
+               : "HOST or HOST:PORT, such as 0.0.0.0:7443, and not a port alone";
+}
+
+static const char *set_hosts(const char *value, void *field)
+{
+    return strpbrk(value, "/*") == NULL ? set_text(value, field)
+                                        : "plain host names, without a scheme or a wildcard";
 }
 
 static const char *set_plain(const char *value, void *field)
@@ -111,7 +121,7 @@ static const struct key {
     {"web", "plain", set_plain, FIELD(plain), NULL},
     {"web", "certificate", set_path, FIELD(certificate), NULL},
     {"web", "key", set_path, FIELD(key), NULL},
-    {"web", "hosts", set_text, FIELD(hosts), NULL},
+    {"web", "hosts", set_hosts, FIELD(hosts), NULL},
     {"web", "client_certificates", set_yes, FIELD(client_certificates), "no"},
     {"tls", "authority", set_path, FIELD(authority), NULL},
     {"web", "login_socket", set_path, FIELD(login_socket), "/run/holdfast-web-login.sock"},
@@ -245,7 +255,8 @@ uint32_t web_config_load(const char *path, FILE *errors, struct web_config *ret)
 void web_config_release(struct web_config *c)
 {
     for (unsigned i = 0; i < KEY_COUNT; i++)
-        if (keys[i].set == set_text || keys[i].set == set_path || keys[i].set == set_severity)
+        if (keys[i].set == set_text || keys[i].set == set_path || keys[i].set == set_severity ||
+            keys[i].set == set_hosts)
             free(*(char **)((char *)c + keys[i].field));
     *c = (struct web_config){0};
 }

@@ -188,6 +188,8 @@ static int start(const char *path, task perform, const enum log_format *log_form
         return EX_CONFIG;
     log_set_format(log_format != NULL ? *log_format : config.log_format);
     log_open(NULL, config.node, LOG_INFO_);
+    if (config.anonymous > ROLE_READ && !address_is_loopback(&config.listen))
+        log_warn("web", "anybody who reaches this port may change the cluster: see anonymous");
     names_init(&names, &config);
     int status = perform(&config, &names);
     names_release(&names);

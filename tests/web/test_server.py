@@ -63,6 +63,8 @@ def without_tls(port, headers):
 
 @pytest.mark.parametrize("settings, words", [
     ({"lisen": "x"}, 'there is no key "lisen" in section [web]'),
+    ({"listen": 7443}, "and not a port alone"),
+    ({"hosts": "https://ha.example.org"}, "hosts must be plain host names"),
     ({"anonymous": "all"}, "anonymous must be none, read, operate or full"),
     ({"plain": "0.0.0.0:8080"}, "plain must be HOST:PORT on loopback"),
     ({"certificate": "/nowhere"}, "key is missing"),
@@ -75,6 +77,12 @@ def test_a_wrong_setting_is_told(alone, monkeypatch, settings, words):
     if "lisen" in settings:
         line = alone.config.read_text().split("\n").index("lisen = x") + 1
         assert done.stderr.startswith(f"{alone.config}:{line}: ")
+
+
+def test_the_check_warns_if_strangers_may_act(alone, monkeypatch):
+    assert "anybody" not in run(alone, "--check").stderr
+    monkeypatch.setattr(alone, "settings", {**alone.settings, "listen": "0.0.0.0"})
+    assert "anybody who reaches this port" in run(alone, "--check").stderr
 
 
 def test_the_check_passes_where_a_start_finds_the_port_taken(alone):
