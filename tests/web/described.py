@@ -20,6 +20,12 @@ def schema_in(part, media_type):
     return part["content"][media_type]["schema"]
 
 
+def closed(components):
+    """The document lets later versions add fields. This version must name all of its own."""
+    return {**components, "schemas": {name: {"additionalProperties": False, **schema}
+                                      for name, schema in components["schemas"].items()}}
+
+
 class Described:
     def __init__(self, web):
         self.web = web
@@ -28,10 +34,11 @@ class Described:
                            for path, item in self.document["paths"].items()
                            for verb, operation in item.items()}
         self.calls = {key: op for key, op in self.operations.items() if "x-holdfast-call" in op}
+        self.components = closed(self.document["components"])
         self.served = set()  # The operations that have been answered with success.
 
     def validate(self, value, schema):
-        whole = {**schema, "components": self.document["components"]}
+        whole = {**schema, "components": self.components}
         jsonschema.Draft202012Validator(whole).validate(value)
 
     def find(self, verb, target):

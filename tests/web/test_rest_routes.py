@@ -127,6 +127,7 @@ def walk_groups(api, change):
     for action in "restart", "offline", "online":
         change("POST", f"/resources/c/{action}")
     change("POST", "/resources/c/maintenance", {"on": True})
+    assert api.get("/status")["maintenance"]
     change("POST", "/resources/c/maintenance", {"on": False})
     for path in ("/groups", "/groups/g/settings", "/resources?group=g", "/resources/c/settings",
                  "/resources/c/logs?lines=5", "/why/group/g", "/why/resource/c", "/why/node/n2",

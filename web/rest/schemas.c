@@ -13,7 +13,7 @@ const struct schema schemas[] = {
      "title,detail:text status,code:int ~type:text ~advice:text?"},
     {"Login", "`name` and `password` of an account, or a `token`.", "~name,password,token:text"},
     {"Session", "The caller, and how it is known.",
-     "name:text role:read|operate|full kind:anonymous|password|token|certificate"},
+     "name,node:text role:read|operate|full kind:anonymous|password|token|certificate"},
     {"Change", "A change that was accepted. With 202, `index` is the id of its operation.",
      "changed:bool code,index:int detail:text ~warning:text"},
     {"Definition", "What a cluster is to have: see definitions.md.",
@@ -57,8 +57,8 @@ const struct schema schemas[] = {
     {"GroupSettings",
      "What a group is to be. Properties and `preferred` that are left out go back to their "
      "defaults; `persistent` and resources that are left out stay as they are.",
-     "~properties:map ~preferred:[text]? ~persistent:Online|Offline? "
-     "~resources:[ResourceSettings]"},
+     "~name:text ~properties:map ~preferred:[text]? ~persistent:Online|Offline? "
+     "~resources:[ResourceSettings] ..."},
     {"Resource", "One thing that a group runs. Lists have fewer of the fields.",
      "id:int name,group:text ~type,state,cause:text ~persistent:Online|Offline|inherited "
      "~owner,text,expression,obstacle:text? ~providers,refused,status,type_missing_on:[text] "
@@ -73,7 +73,7 @@ const struct schema schemas[] = {
      "What a resource is to be. What is left out goes back to its default, except for "
      "`persistent`. A new one needs `type`, and `group` or `name`, unless the path has them.",
      "~name,group,type:text ~properties:map ~possible:[text]? ~expression:text? "
-     "~persistent:Online|Offline|inherited?"},
+     "~persistent:Online|Offline|inherited? ..."},
     {"Output", "What a resource has written. `next` and `node` are for `after` and `after_node`.",
      "node:text? text:text next:int failed_on:map?"},
     {"Node", "A member of the cluster.",
@@ -93,7 +93,9 @@ const struct schema schemas[] = {
      "id,network_id,prefix_length,state_code:int carries_cluster:bool "
      "name,node,network,adapter,address,hardware_address,state:text"},
     {"Type", "A type of resources, with the properties that it takes.",
-     "name:text alias,description,member_of:text? nodes,missing_on:[text] properties:[map]"},
+     "name:text alias,description,member_of:text? nodes,missing_on,common:[text] "
+     "properties,common_properties:[map] ~in_use:bool ~family,shorthand,shorthand_property:text? "
+     "~looks_alive_ms,is_alive_ms,ending_ms:int ~instruction:map?"},
 
     {"Operation",
      "What a group or a drain is doing, or, once it has `ended`, its `outcome`. A drain has "
@@ -106,29 +108,31 @@ const struct schema schemas[] = {
      "number:int " EVENT_FIELDS},
     {"AttentionItem", "One thing that needs care.",
      "key,kind,object,text:text severity:critical|warning|notice names:[text] "
-     "count,since_ms,until_ms:int does,advice:text? ~resource:text? title:text actions:[map]"},
+     "count,since_ms,until_ms:int does,advice:text? ~resource:text? title:text "
+     "detail:text? actions:[map]"},
     {"Attention", "What needs care, the worst first.",
      "index:int quorum:bool copy:Copy items:[AttentionItem]"},
     {"Status", "The cluster with its nodes and groups.",
-     "name:text node,leader,read_only:text? term,index,voters,voters_up,level:int "
-     "quorum,secured:bool copy:Copy nodes:[Node] groups:[Group]"},
+     "name:text node,leader,read_only,copies_differ,open_at:text? certificate_until_ms:int? "
+     "epoch,term,index,voters,voters_up,level,level_possible:int refused_by:[map] "
+     "maintenance:[text] quorum,secured:bool copy:Copy nodes:[Node] groups:[Group]"},
     {"Cluster", "The settings of the cluster.",
-     "name:text index,level,level_possible:int copy:Copy properties,timing:map "
-     "~changed_index:int?"},
+     "name:text epoch,index,level,level_possible:int copy:Copy properties,timing:map "
+     "voters:fixed|automatic ~changed_index,removed_index:int?"},
     {"Explanation", "Why a group, resource or node is as it is.",
      "kind:group|resource|node index,now_ms:int copy:Copy node:Node asked:Author? ~group:Group "
-     "~resource,stays:text? ~groups,failures:[map]"},
+     "~resource,stays:text? ~former:map? ~groups,failures:[map]"},
     {"History", "The state at an earlier time.",
      "index,time_ms:int quorum:bool nodes:[Node] groups:[Group] resources:[Resource] "
      "events:[Event]"},
     {"Overview", "All that the console shows at first.",
-     "name:text index,now_ms:int quorum,past:bool verdict,counts:map "
-     "attention:[AttentionItem] nodes,unplaced:[map] stories:[Story]"},
+     "name:text node,leader:text? index,now_ms:int quorum,past:bool copy:Copy? "
+     "verdict,counts:map attention:[AttentionItem] nodes,unplaced:[map] stories:[Story]"},
     {"Story", "A cause with its effects on groups.",
-     "id,index,stamp_ms,position,latest_ms,count:int mark:" MARK
-     " title:text text:text? effects:[map]"},
+     "id,index,stamp_ms,position,latest_ms,count:int mark:" MARK " kind,title,object:text "
+     "name,text:text? by:Author? incomplete:bool effects:[map] ~events:[Event] ~more_events:bool"},
     {"Risk", "What the loss of each node would do now.",
-     "index:int mark:" MARK " text:text nodes:[map]"},
+     "index:int mark:" MARK " text:text current,quorum:bool nodes:[map]"},
 
     {"Step", "A changing call, with its parameters beside `method`.", "method:text ..."},
     {"StepReply", "What a step would be answered.",
