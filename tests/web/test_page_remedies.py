@@ -159,6 +159,13 @@ class Remedies(Visitor):
             page.wait_text("Offline (unconfirmed) on n3", within=DIALOG)
             self.close_dialogs()
 
+    def hears_of_a_lost_daemon_while_a_question_hangs(self):
+        self.page.run("""const real = window.fetch;
+            window.fetch = (url, how) => url.includes('/overview') ? new Promise(() => {}) :
+                real(url, how)""")
+        self.cluster.script("kill", "n2")
+        self.page.wait_text("The daemon of n2 does not answer", "not live", within="header")
+
     def goes_to_moments(self):
         page = self.page
         page.press("As it was…", within="header")
@@ -200,4 +207,5 @@ def test_each_remedy_is_one_button_and_its_preview(look):
         tour.goes_to_moments()
         tour.ends_a_quarantine()
         tour.doubts_the_groups_of_an_unfenced_node()
+        tour.hears_of_a_lost_daemon_while_a_question_hangs()
         tour.client.close()

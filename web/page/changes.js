@@ -1,14 +1,16 @@
-// Follows the stream that tells when the cluster has changed. The stream carries no state: the page
-// asks anew each time, so nothing can drift.
+// Follows the stream that tells when the cluster has changed. The stream carries no state of the
+// cluster: the page asks anew each time, so nothing can drift.
 import { open, sleep } from './api.js';
 import { hasRole } from './state.js';
+
+/** @typedef {(daemonGone?: boolean) => void} Changed */
 
 const RETRY_MS = 1000;
 
 /** @type {AbortController|null} */
 let following = null;
 
-/** @type {(signal: AbortSignal, changed: () => void) => Promise<void>} */
+/** @type {(signal: AbortSignal, changed: Changed) => Promise<void>} */
 async function listen(signal, changed) {
     const response = await open('GET', '/changes', null, signal);
     const reader = response.body?.pipeThrough(new TextDecoderStream()).getReader();
@@ -18,8 +20,9 @@ async function listen(signal, changed) {
         (piece = await reader?.read())?.value !== undefined;) {
         const lines = (unread + piece?.value).split('\n');
         unread = lines.pop() ?? '';
-        if (lines.some(line => line.startsWith('data:')))
-            changed();
+        const last = lines.filter(line => line.startsWith('data:')).at(-1);
+        if (last)
+            changed(JSON.parse(last.slice('data:'.length)).daemon === false);
     }
 }
 
@@ -27,7 +30,7 @@ async function listen(signal, changed) {
  * Calls `changed` for each change, and when the stream breaks. Call this again when the session or
  * the tab's visibility changes: a browser has six connections to a host for all of its tabs, so a
  * hidden tab gives its stream up.
- * @type {(changed: () => void) => Promise<void>}
+ * @type {(changed: Changed) => Promise<void>}
  */
 export async function followChanges(changed) {
     following?.abort();

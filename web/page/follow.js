@@ -72,8 +72,21 @@ function refresh() {
         fetchOverview();
 }
 
+/**
+ * A question that a hanging daemon has taken holds up the next: the stream's word counts at once.
+ * @type {(daemonGone?: boolean) => void}
+ */
+function hear(daemonGone) {
+    if (daemonGone && isLive()) {
+        Object.assign(state, { link: 'no-daemon', risk: null });
+        redraw();
+        send('changed');
+    }
+    refresh();
+}
+
 /** Starts or ends the stream, as the session and the tab's visibility ask. */
-export const follow = () => void followChanges(refresh);
+export const follow = () => void followChanges(hear);
 
 export function startFollowing() {
     on('ask', fetchOverview);
