@@ -187,6 +187,8 @@ static void describe_failed(const struct finder *f, const struct fold *fold,
     item->resource = is_one(fold) ? view_failed_resource(g)->name : NULL;
     if (standing_has_failed_as_planned(g)) {
         item->severity = SEVERITY_NOTICE;
+        item->text =
+            arena_printf(f->a, "%s: Failed in maintenance, for %s", subject(f, fold), time);
         item->title = is_one(fold) ? arena_printf(f->a, "%s is down in maintenance", g->name)
                                    : arena_printf(f->a, "%u groups are down in maintenance",
                                                   fold->names.count);

@@ -32,6 +32,10 @@ class Remedies(Visitor):
     def ends_a_maintenance(self):
         for name in ("nginx", "postfix"):
             self.change("resource.maintenance", name=name, on=True)
+        self.page.wait_text("nginx (maintenance)", within=card("n1"))
+        self.page.press("Drain…", within=card("n1"))
+        self.page.wait_text("its maintenance ends", within=DIALOG)
+        self.close_dialogs()
         self.page.press("Why nginx?", within="#care")
         self.page.wait_text("in group web", within=DIALOG)
         self.close_dialogs()
@@ -158,6 +162,11 @@ class Remedies(Visitor):
             page.press(name, within="#places")
             page.wait_text("Offline (unconfirmed) on n3", within=DIALOG)
             self.close_dialogs()
+        self.change("fence.level", name="n3", level=1, devices=["pdu:n3"])
+        page.press("n3", within="#places")
+        page.press("Fence…")
+        page.wait_text("Fence n3?", "backup Offline on n3 Online on", within=DIALOG)
+        self.close_dialogs()
 
     def hears_of_a_lost_daemon_while_a_question_hangs(self):
         self.page.run("""const real = window.fetch;

@@ -44,6 +44,21 @@ function optionsView(call, changed) {
     });
 }
 
+/**
+ * Returns the request that rehearses a call. No fence device answers in a rehearsal, so further
+ * steps stand for its success.
+ * @type {(call: Call) => [string, object]}
+ */
+function rehearsalOf(call) {
+    const { target, body } = requestOf(call), { name } = call.params;
+    const isDown = state.overview?.nodes?.some(node => node.name === name && node.down);
+
+    if (call.method !== 'fence.node')
+        return [`${target}?dry_run=true`, body];
+    const methods = ['fence.node', ...isDown ? [] : ['node.down'], 'fence.confirm'];
+    return ['/whatif', { steps: methods.map(method => ({ method, name })) }];
+}
+
 /** @type {(offered: Call) => void} */
 function showPreview(offered) {
     const call = { method: offered.method, params: { ...offered.params } },
@@ -53,10 +68,9 @@ function showPreview(offered) {
         dangerous || options?.some(option => option.dangerous && (params.flags ?? 0) & option.flag);
 
     async function load() {
-        const { target, body } = requestOf(call);
         const [forecast, caution] =
-        await Promise.all([rehearse(`${target}?dry_run=true`, body), askCaution(call)]);
-        return { ...forecast, caution };
+        await Promise.all([rehearse(...rehearsalOf(call)), askCaution(call)]);
+        return { ...forecast, replies: forecast.replies?.slice(0, 1), caution };
     }
 
     function confirm() {
