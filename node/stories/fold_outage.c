@@ -4,7 +4,7 @@
  * that is longer than a lease has ended all leases. A clock that jumps leaves the same hole in the
  * stamps: therefore the story begins only with an event that bears the outage out. That is a lease
  * that ran out, or a node that comes up, unless the other nodes' own clocks show the jump. The loss
- * of a node does not, since the next leader's clock may be ahead. */
+ * of a node does not, since the next leader's clock may be ahead, unless no node has renewed. */
 #include "node/stories/fold.h"
 
 /* Nodes come up, and monitors report the end of their leases, within this time after an outage. */
@@ -100,13 +100,24 @@ struct story *outage_of_node(const struct folding *f, uint32_t node)
     return NULL;
 }
 
+/* Return whether any node has renewed its lease since the log went on. */
+static bool is_any_heard(const struct folding *f)
+{
+    const struct chronicle *ch = f->chronicle;
+
+    for (const struct node *n = NULL; (n = cluster_next_node(f->cluster, n)) != NULL;)
+        if (silences_heard_ms(&ch->silences, n->id) >= ch->standstill.to_ms)
+            return true;
+    return false;
+}
+
 struct story *outage_of_departure(const struct folding *f, bool has_story)
 {
     const struct event *e = f->event;
     const struct standstill *still = &f->chronicle->standstill;
     bool restarts = e->cause == CAUSE_NODE_RESTARTED;
     /* An event that has a story already cannot begin another. */
-    bool may_begin = restarts && !has_story && takes_arrivals(f);
+    bool may_begin = !has_story && takes_arrivals(f) && (restarts || !is_any_heard(f));
 
     if (e->cause == CAUSE_NODE_STOPPED || (still->story == NULL && !may_begin) ||
         silences_heard_ms(&f->chronicle->silences, e->node) >= still->to_ms)

@@ -138,6 +138,26 @@ Test(stories, a_power_cut_is_one_story)
     tale_teardown(&t);
 }
 
+/* Nodes whose folders are on other machines now wait for the end of their former leases. */
+Test(stories, a_power_cut_after_which_all_nodes_are_lost_first_is_one_story)
+{
+    struct tale t;
+
+    setup_with_leases(&t);
+    wait_ms(&t, 85000);
+    for (uint32_t id = A; id <= C; id++)
+        tale_lose(&t, id);
+    for (uint32_t id = A; id <= C; id++)
+        start_node(&t, 0, id);
+    come_online(&t, "g0");
+    expect_told(&t, 0, "c came back. It was away for 85 s.");
+    expect_told(&t, 3,
+                "The whole cluster was down for 85 s. From 22:13:20 to 22:14:45 UTC the cluster "
+                "could decide nothing. a, b and c stayed silent, and could be declared lost only "
+                "afterwards. | g0 a → b → c, away for 85 s");
+    tale_teardown(&t);
+}
+
 Test(stories, a_leader_whose_clock_is_ahead_makes_no_outage)
 {
     struct tale t;
