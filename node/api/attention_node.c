@@ -278,6 +278,27 @@ static void find_quarantine(const struct finder *f, const struct member_facts *m
     }
 }
 
+/* Append to `text` why the last fencing of `n` failed, as far as its events are kept: what the last
+ * level of devices said, or else why none was used. */
+static const char *with_words_of_devices(const struct finder *f, const struct node *n,
+                                         const char *text)
+{
+    const char *words = NULL;
+
+    for (unsigned i = cluster_event_count(f->facts->cluster); i-- > 0;) {
+        const struct event *e = cluster_event(f->facts->cluster, i);
+
+        if (e->object != OBJECT_NODE || e->id != n->id)
+            continue;
+        if (e->cause == CAUSE_FENCING_LEVEL_FAILED ||
+            (e->cause == CAUSE_FENCING_FAILED && words == NULL))
+            words = e->text;
+        if (e->cause == CAUSE_FENCING_LEVEL_FAILED || e->cause == CAUSE_FENCING_BEGUN)
+            break;
+    }
+    return words != NULL ? arena_printf(f->a, "%s. The cause: %s", text, words) : text;
+}
+
 static void find_fencing(const struct finder *f, const struct member_facts *m, const struct node *n)
 {
     const struct cluster *c = f->facts->cluster;
@@ -286,13 +307,18 @@ static void find_fencing(const struct finder *f, const struct member_facts *m, c
     bool fenceable = n->fence_levels.len > 0;
     struct attention_item *item;
 
-    if (failed && node_awaits_fencing(c, n)) {
+    if (failed && node_awaits_fencing(c, n) && standing_owns_groups(c, n)) {
         item = add(f, ATTENTION_FENCING_BLOCKS, m,
                    " could not be fenced, and its groups wait for that");
-        item->detail = "Its groups start nowhere else before it is known to be off";
+        item->detail = with_words_of_devices(
+            f, n, "Its groups start nowhere else before it is known to be off");
         item->since_ms = n->since_ms;
         item->advice =
             arena_printf(f->a, "see that it is off, then `holdfast fence confirm %s`", n->name);
+        if (fenceable)
+            item->advice =
+                arena_printf(f->a, "mend its devices, then `holdfast fence node %s`; or %s",
+                             n->name, item->advice);
     } else if (required && !fenceable && !n->witness) {
         item = add(f, ATTENTION_NO_FENCE_DEVICE, m,
                    " has no fence device, and must be fenced before its groups go on");
@@ -301,8 +327,10 @@ static void find_fencing(const struct finder *f, const struct member_facts *m, c
         item = add(f, ATTENTION_FENCING_FAILED, m,
                    is_down ? " could not be fenced, and its groups do not wait for that"
                            : " could not be fenced");
-        item->detail = is_down ? "Its fence devices have failed; its groups do not wait for them"
-                               : "Its fence devices failed when they were last used";
+        item->detail = with_words_of_devices(
+            f, n,
+            is_down ? "Its fence devices have failed; its groups do not wait for them"
+                    : "Its fence devices failed when they were last used");
         /* The failure stays on record even after the device is repaired. */
         if (!is_down)
             item->severity = SEVERITY_NOTICE;

@@ -88,16 +88,6 @@ static struct attention_action *offer(struct attention_item *item, const char *l
     return action;
 }
 
-static bool owns_groups(const struct finder *f, const struct node *n)
-{
-    const struct group *g = NULL;
-
-    while ((g = cluster_next_group(f->facts->cluster, g)) != NULL)
-        if (g->owner == n->id)
-            return true;
-    return false;
-}
-
 static void offer_for_node(const struct finder *f, struct attention_item *item,
                            const struct node *n)
 {
@@ -106,7 +96,7 @@ static void offer_for_node(const struct finder *f, struct attention_item *item,
     switch (item->kind) {
     case ATTENTION_NODE_DOWN:
     case ATTENTION_NODE_VACANT:
-        if (n->fencing.state != FENCING_UNDER_WAY && !owns_groups(f, n))
+        if (n->fencing.state != FENCING_UNDER_WAY && !standing_owns_groups(f->facts->cluster, n))
             offer(item, "Gone for good", "node.evict", n->name)->destructive = true;
         break;
     case ATTENTION_FENCING_BLOCKS:

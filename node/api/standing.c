@@ -135,6 +135,14 @@ bool standing_is_off_as_planned(const struct node *n)
            n->disk[0] != '\0';
 }
 
+bool standing_owns_groups(const struct cluster *c, const struct node *n)
+{
+    for (const struct group *g = NULL; (g = cluster_next_group(c, g)) != NULL;)
+        if (g->owner == n->id)
+            return true;
+    return false;
+}
+
 bool standing_runs_nothing(const struct cluster *c, const struct node *n)
 {
     for (const struct group *g = NULL; (g = cluster_next_group(c, g)) != NULL;)

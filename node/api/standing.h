@@ -27,6 +27,7 @@ bool standing_has_failed_as_planned(const struct group *g);
 const struct resource *standing_culprit(const struct group *g);
 /* Return whether `n` is off for maintenance: it was paused, and then stopped in order. */
 bool standing_is_off_as_planned(const struct node *n);
+bool standing_owns_groups(const struct cluster *c, const struct node *n);
 /* Return whether all groups of `n` are Offline. A completed drain does not tell: the move of an
  * earlier drain may fail later, and bring its group back. */
 bool standing_runs_nothing(const struct cluster *c, const struct node *n);

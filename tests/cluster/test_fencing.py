@@ -124,6 +124,8 @@ def test_fencing_that_fails_is_told_though_nothing_waits_for_it():
         warnings = cluster.json(asked, "cluster", "status")["warnings"]
         assert any(w["urgent"] and f"node {lost} could not be fenced" in w["text"]
                    and f"fence test {lost}" in w["remedy"] for w in warnings), warnings
+        assert any("the outlet does not answer" in item["detail"]
+                   for item in client.ask("cluster.attention")["items"])
         why = cluster.cli(asked, "why", lost).stdout
         assert f"Fencing: {lost} could not be switched off" in why, why
         assert "broken: off: failed: the outlet does not answer" in why, why

@@ -304,6 +304,7 @@ Test(attention, a_failed_fencing_is_as_bad_as_what_waits_for_it)
 {
     struct node *n = care_node(&t, C);
 
+    care_group(&t, "db", NULL, 0);
     n->fencing_required = 1;
     expect_advice("no-fence-device:3", "node c has no fence device", "fence level c 1 DEVICE");
     n->fence_levels.len = 1;
@@ -311,6 +312,8 @@ Test(attention, a_failed_fencing_is_as_bad_as_what_waits_for_it)
     n->fencing.state = FENCING_FAILED;
     cr_expect_eq(care_expect(&t, "fencing-failed:3", "not be fenced")->severity, SEVERITY_NOTICE);
     n->state = NODE_DOWN;
+    cr_expect_null(care_find(&t, "fencing-blocks:3"), "it has no groups");
+    ((struct group *)cluster_group_by_name(t.cluster, "db"))->owner = C;
     expect_advice("fencing-blocks:3", "its groups wait for that", "`holdfast fence confirm c`");
     n->fencing_required = 0;
     cr_expect_eq(care_expect(&t, "fencing-failed:3", "do not wait")->severity, SEVERITY_WARNING);
