@@ -68,7 +68,7 @@ enum shortfall {
     SHORTFALL_NOT_RESTARTED, /* It runs with former properties. */
 };
 
-/* What is to come of a resource that the tree names. */
+/* The outcome that the tree asks for one of its resources. */
 struct goal {
     const char *name, *group; /* Pointers as in struct step. */
     bool is_online,

@@ -1,4 +1,4 @@
-/* What a rehearsal does to each group of a state: where the group was, and a digest of its changes.
+/* The trace of each group through a rehearsal: where the group was, and a digest of its changes.
  * Pure; any thread. */
 #ifndef HOLDFAST_NODE_API_GROUP_TRACES_H
 #define HOLDFAST_NODE_API_GROUP_TRACES_H

@@ -1,5 +1,5 @@
-/* What speaks against the settings of a resource, although the cluster takes them. Calls warn of
- * that, and rehearsals do. Pure; any thread. Texts are in `a`; NULL: there is nothing to say. */
+/* Objections to the settings of a resource, although the cluster takes them. Calls and rehearsals
+ * warn of them. Pure; any thread. Texts are in `a`; NULL: there is nothing to say. */
 #ifndef HOLDFAST_NODE_API_MISGIVINGS_H
 #define HOLDFAST_NODE_API_MISGIVINGS_H
 

@@ -37,7 +37,7 @@ struct whatif {
     struct bytes changes, answer;
     uint32_t change_count, dropped;
     uint32_t read_code; /* Of the barrier. */
-    uint32_t code; /* Reason for giving no answer; 0: none. */
+    uint32_t code;      /* Reason for giving no answer; 0: none. */
     char fault[READ_FAILURE_BYTES];
     /* Used only in the other thread. */
     struct view view;

@@ -58,7 +58,7 @@ def test_a_daemon_that_is_gone_is_told_and_found_again(cluster, web):
 
 @contextlib.contextmanager
 def web_of_a_dull_daemon():
-    """Its daemon answers each call with an empty map, and breaks off at group.move."""
+    """A server whose daemon answers each call with an empty map, and breaks off at group.move."""
     def serve(connection):
         calls = msgpack.Unpacker()
         with connection, contextlib.suppress(OSError):

@@ -1,4 +1,4 @@
-"""What the page, the metrics and the command say of groups that take long to start or stop."""
+"""Groups that take long to start or stop, on the page, in the metrics and in the command."""
 
 import os
 

@@ -71,7 +71,7 @@ def page(empty):
 
 @pytest.fixture(scope="module")
 def first_sight(empty, page):
-    """What the page says before the cluster has a group."""
+    """The page's text before the cluster has a group."""
     page.open(empty.web("n1"))
     page.wait_text("All is well", "No group is here", "The cluster was founded")
     page.check()
