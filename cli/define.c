@@ -161,15 +161,16 @@ int run_plan(struct cli *cli)
     return p.plan.difference_count > 0 ? CLI_DIFFERS : CLI_DONE;
 }
 
-/* Ask whether to go on, if somebody has seen the plan on a terminal and can answer. */
+/* Ask whether to go on, if somebody has seen the plan on a terminal, even a dumb one, and can
+ * answer. */
 static int confirm(struct cli *cli)
 {
     const struct cli_io *io = cli->io;
     uint64_t asked_ms = clock_boot_ms();
     char line[16] = "";
 
-    if (cli_has(cli, OPTION_YES) || reads_input(cli) || !io->out_is_terminal || io->in == NULL ||
-        !isatty(fileno(io->in)))
+    if (cli_has(cli, OPTION_YES) || reads_input(cli) || !isatty(fileno(io->out)) ||
+        io->in == NULL || !isatty(fileno(io->in)))
         return CLI_DONE;
     fputs("Apply this? [y/N] ", io->out);
     fflush(io->out);

@@ -2,6 +2,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
+#include <unistd.h>
 
 #include "base/clock.h"
 #include "base/error.h"
@@ -41,7 +42,7 @@ static void print_text(const struct cli *cli, struct arena *a, const char *text)
 {
     FILE *out = cli->io->out;
 
-    if (!cli->io->out_is_terminal) {
+    if (!cli->io->out_is_terminal && !isatty(fileno(cli->io->out))) {
         fputs(text, out);
         return;
     }

@@ -131,7 +131,8 @@ def test_apply_keeps_what_was_changed_while_it_asked(site, tmp_path):
     master, terminal = pty.openpty()
     with subprocess.Popen([BIN / "holdfast", "--socket", site.cluster.socket("n1"), "apply",
                            tmp_path / "t.toml"], stdin=terminal, stdout=terminal,
-                          stderr=subprocess.PIPE, text=True) as apply:
+                          stderr=subprocess.PIPE, text=True,
+                          env={**os.environ, "TERM": "dumb"}) as apply:
         os.close(terminal)
         with open(master, "r+b", buffering=0) as screen:
             shown = b""
