@@ -20,6 +20,13 @@ def hashed(password):
                           capture_output=True, check=True).stdout.strip()
 
 
+def rewrite(path, text):
+    """The file is mounted, so it cannot be replaced; and it is being read, so it is never empty."""
+    path.touch()
+    with path.open("r+") as file:
+        file.write(text.ljust(path.stat().st_size, "\n"))
+
+
 class Accounts:
     """`wrapper` runs a command that sees them. Changes reach commands that run already."""
 
@@ -46,11 +53,11 @@ class Accounts:
     def change(self, name, **facts):
         self.users[name].update(facts)
         users = self.users.items()
-        (self.dir / "passwd").write_text(
-            "".join(f"{n}:x:{u['uid']}:{GROUPS['users']}::/:/bin/sh\n" for n, u in users))
-        (self.dir / "shadow").write_text(
-            "".join(f"{n}:{u['hash']}:19000:0::::{u['expires']}:\n" for n, u in users))
-        (self.dir / "group").write_text("".join(
+        rewrite(self.dir / "passwd",
+                "".join(f"{n}:x:{u['uid']}:{GROUPS['users']}::/:/bin/sh\n" for n, u in users))
+        rewrite(self.dir / "shadow",
+                "".join(f"{n}:{u['hash']}:19000:0::::{u['expires']}:\n" for n, u in users))
+        rewrite(self.dir / "group", "".join(
             f"{group}:x:{gid}:{','.join(n for n, u in users if group in u['groups'])}\n"
             for group, gid in GROUPS.items()))
 
