@@ -1,7 +1,9 @@
 """How fast the page is. All is real: daemons, holdfast-web and Chromium share this machine's
 processors; only the resources are dummies. `-s` prints the times."""
 
+import contextlib
 import os
+import pathlib
 import statistics
 import time
 
@@ -9,7 +11,7 @@ import pytest
 
 from browser import Browser
 from console import WebCluster
-from harness import CROWDED_TIMES, Client
+from harness import CROWDED_TIMES, Client, wait_for
 from shop import crowd, furnish
 
 pytestmark = pytest.mark.skipif(not os.environ.get("HOLDFAST_TEST_LONG"),
@@ -17,7 +19,8 @@ pytestmark = pytest.mark.skipif(not os.environ.get("HOLDFAST_TEST_LONG"),
 
 NODES = int(os.environ.get("HOLDFAST_TEST_NODES", 64))
 GROUPS = int(os.environ.get("HOLDFAST_TEST_GROUPS", 8000))
-ROUNDS = 5
+ROUNDS = 9  # The first three loads in a Chromium that has just started take up to twice as long.
+VOTERS_MAX = 7
 
 # Sets `painted` to a promise of the time at which the first frame with the selector was painted.
 AWAIT_PAINT = """window.painted = new Promise(resolve => {
@@ -47,13 +50,20 @@ def tell(capsys, what, times):
     return statistics.median(times)
 
 
+def hold_back(pid):
+    os.sched_setscheduler(pid, os.SCHED_IDLE, os.sched_param(0))
+    # A daemon has its own session, and the kernel may share processors evenly among sessions.
+    with contextlib.suppress(FileNotFoundError):
+        pathlib.Path(f"/proc/{pid}/autogroup").write_text("19")
+
+
 def hold_back_standbys(cluster, client):
     """Gives the stand-bys only the processor time that is left over. After each change they tell
     each other how far their logs reach: 9 ms of work on each of 64 machines, but 0.6 s of this
     one. The voters and n1, which the page waits for, keep their priority."""
     for node in client.ask("node.list"):
         if node["role"] == "standby" and node["name"] != "n1":
-            os.sched_setscheduler(cluster.pid(node["name"]), os.SCHED_IDLE, os.sched_param(0))
+            hold_back(cluster.pid(node["name"]))
 
 
 def test_a_failover_is_on_the_page_within_300_ms_of_the_decision(capsys):
@@ -74,6 +84,8 @@ def test_a_large_cluster_is_painted_within_1_s_and_updated_within_200_ms(capsys)
     with WebCluster(NODES, lease_ms=60000, times=CROWDED_TIMES) as cluster:
         names = crowd(cluster, GROUPS, seconds=900)
         client, web = Client(cluster), cluster.web("n1")
+        # All founders vote at first, and the leader makes one of them a stand-by with each pulse.
+        wait_for(lambda: client.ask("cluster.status")["voters"] <= VOTERS_MAX, 600)
         if not os.environ.get("HOLDFAST_TEST_EQUAL_NODES"):
             hold_back_standbys(cluster, client)
         with Browser() as page:
