@@ -74,7 +74,7 @@ struct goal {
     bool is_online,
         is_offline;         /* Neither: the tree does not say, or a provider is to be offline. */
     bool is_of_whole_group; /* All resources of its group are to be online. */
-    bool is_reverted;       /* Its properties go back to those that it runs with. */
+    bool is_reverted;       /* The tree restores the properties that the resource runs with. */
     const char *state;      /* The state that it has now; NULL: it is new. */
     enum shortfall shortfall;
 };

@@ -11,7 +11,7 @@ struct suspect {
     uint64_t id;
     bool on_node; /* The lost node owned it. */
     bool failed;
-    bool given_up; /* It has failed, and no restart or failover is under way. */
+    bool given_up; /* The group has failed, and no restart or failover is under way. */
     bool preempted;
     enum cause wait;
     uint64_t wait_ms;
