@@ -1,20 +1,28 @@
 """What a stranger or a reader can make a cluster spend or tell. The tests count; none floods."""
 
 import contextlib
-import pathlib
+import time
 
 import pytest
-from callers import MEMBERS, Secured, answers, daemon_of, frozen, refusal
+from callers import MEMBERS, Secured, answers, frozen, refusal
 from harness import Broken, Refused, Rpc, wait_for
 
 pytestmark = pytest.mark.xdist_group("costs")
 DENIED, TOO_BUSY = 5, 1723
 
 
+class Patient(Secured):
+    """Its members stay Up while they are frozen."""
+
+    profile = "default"  # Its nodes add four entries a second to the log, not ten.
+
+    def found(self, name, founders, more):
+        super().found(name, founders, more + "[timing]\nlease_ms = 30000\n" * (name in MEMBERS))
+
+
 @pytest.fixture(scope="module", name="s")
 def secured():
-    with Secured() as s:
-        s.profile = "default"  # Its nodes add four entries a second to the log, not ten.
+    with Patient() as s:
         s.begin()
         s.reader = s.user("rita")
         yield s
@@ -27,12 +35,6 @@ def as_root(s, node):
 def position(s, node):
     """How many entries of the log the node has applied."""
     return s.root(node, "cluster.digest")["position"]
-
-
-def loop_ms(s, node):
-    """For how long the daemon's loop has run."""
-    return int(pathlib.Path(f"/proc/{daemon_of(s.dir / node)}/schedstat").read_text().split()[0]
-               ) / 1e6
 
 
 @pytest.mark.parametrize("method, params", [
@@ -63,23 +65,25 @@ def test_a_call_of_too_many_values_is_not_decoded(s):
 
 
 def test_readers_share_the_questions_to_other_nodes(s):
-    """Other nodes answer these questions before all else, so their number must have a bound."""
-    gids, asked, other = range(5000, 5100), "n1", "n2"
-    with as_root(s, asked) as rpc:
-        answers(rpc, [rpc.send("access.grant", name=f"gid:{gid}") for gid in gids])
-    s.catch_up()
-    for uid in range(6000, 6040):
-        with s.local(other, uid, gids) as rpc:
-            rpc.call("cluster.time")
+    """Other nodes answer these questions before all else, so their number must have a bound.
+    While a node is silent a round of questions lasts a second, and each round tells another age."""
+    other = s.leader()
+    asked, silent = (name for name in MEMBERS if name != other)
+    s.root(other, "access.grant", name="gid:5000")
+    with s.local(other, 6000, [5000]) as rpc:
+        rpc.call("cluster.time")
     with s.tcp(asked, s.reader) as rpc:
-        began = loop_ms(s, other)
-        for _ in range(20):
-            rpc.call("access.list")
-        one_by_one = loop_ms(s, other) - began
-        got = answers(rpc, [rpc.send("access.list") for _ in range(200)])
-        at_once = loop_ms(s, other) - began - one_by_one
-    assert all(len(answer["entries"]) == len(gids) + 1 for answer in got)
-    assert at_once < 2 * one_by_one
+        wait_for(lambda: rpc.call("access.list")["unanswered"] == [])  # It connects the nodes.
+        with frozen(s, silent):
+            began, numbers = time.monotonic(), []
+            for _ in range(40):
+                numbers.append(rpc.send("access.list"))
+                time.sleep(0.005)
+            got = answers(rpc, numbers)
+            seconds = time.monotonic() - began
+    ages = {entry["last_seen"]["ago_ms"] for answer in got for entry in answer["entries"]
+            if entry["name"] == "gid:5000" and other not in answer["unanswered"]}
+    assert len(ages) <= 1 + seconds
 
 
 def test_a_digest_that_waits_does_not_cover_a_new_secret(s):
@@ -99,7 +103,7 @@ def test_a_digest_that_waits_does_not_cover_a_new_secret(s):
 
 
 def test_searches_for_types_count_until_all_nodes_have_answered(s):
-    """The last test: a node may lose its lease. A call with little time ends before its search."""
+    """A call with little time ends before its search."""
     node, silent = (name for name in MEMBERS if name != s.leader())
     with s.tcp(node, s.reader) as rpc:
         def codes(count, timeout_ms):
