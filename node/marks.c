@@ -82,11 +82,6 @@ static struct other *other_of(struct marks *m, uint32_t id)
     return o;
 }
 
-static bool reach_is_less(const struct reach *a, const struct reach *b)
-{
-    return a->term < b->term || (a->term == b->term && a->index < b->index);
-}
-
 /* Begin to note a configuration from a log that ends at `end`. Returns false if the one already
  * known is newer. Of two logs, the one that is newer by raft's measure has all that was committed;
  * an older log may end at a higher index, with entries that were never committed. */
@@ -573,37 +568,6 @@ static void step(struct marks *m)
     }
 }
 
-/* --------------------------------------------------------------------- reach */
-
-void marks_on_reach(struct marks *m, uint32_t id, const struct reach *reach)
-{
-    mark_store_reach(m->config.store, id, reach);
-    if (id == m->config.self)
-        m->reach = *reach;
-}
-
-static void tell_reach(struct marks *m)
-{
-    struct bytes params = BYTES_INIT;
-    struct msgpack_sink s;
-
-    if (m->reach.term == m->told.term && m->reach.index == m->told.index)
-        return;
-    m->told = m->reach;
-    msgpack_sink_init(&s, &params);
-    sink_map(&s.sink, 2);
-    sink_kv_uint(&s.sink, "term", m->reach.term);
-    sink_kv_uint(&s.sink, "index", m->reach.index);
-    for (unsigned i = 0; i < m->other_count; i++) {
-        struct other *o = &m->others[i];
-        bool wanted = o->server && o->keeps && !o->is_old;
-        struct rpc_conn *conn = wanted ? peers_get(m->config.peers, o->id) : NULL;
-        if (conn != NULL)
-            rpc_notify(conn, "peer.reached", &params);
-    }
-    bytes_release(&params);
-}
-
 /* ----------------------------------------------------------------- connections */
 
 uint64_t marks_origin(const struct marks *m)
@@ -631,6 +595,7 @@ void marks_on_connected(struct marks *m, uint32_t id)
     if (o == NULL || m->consensus == NULL || m->closing)
         return;
     o->keeps = o->is_old = false; /* A restarted node may have an older folder or new programs. */
+    o->told = (struct reach){0};
     if (m->phase == PHASE_ASKING || m->phase == PHASE_TELLING)
         step(m);
     else if (m->phase == PHASE_RELEASED)
@@ -658,7 +623,7 @@ static void on_timer(uv_timer_t *timer)
     if (m->phase < PHASE_RELEASED) {
         step(m);
     } else if (m->phase == PHASE_RELEASED) {
-        tell_reach(m);
+        marks_tell_reach(m);
         settle_later(m);
         explain_owed(m, now);
         let_longest_lead(m, now);

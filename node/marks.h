@@ -42,8 +42,10 @@
  * A folder may be a copy and not show it, for example in an image of a whole file system. Then its
  * node is refused if one of the nodes that answer knows a newer mark. So a node tells its mark to
  * every node that it reaches, even after its release. It tells its reach at once to the leader, and
- * four times a second to all nodes. What a leader acknowledged last shows in the others' logs,
- * which are then longer than its own.
+ * four times a second to all nodes. But a stand-by tells only one other stand-by each time, in
+ * turn: the voters that must agree to its start know, and 64 nodes would send 4,032 reports for one
+ * entry. What a leader acknowledged last shows in the others' logs, which are then longer than its
+ * own.
  *
  * A running node ends if it meets a node that keeps a newer mark of its folder: it was cut off, and
  * its disk was started elsewhere meanwhile. It also ends if its log is shorter than it had told

@@ -303,15 +303,6 @@ void marks_serve(struct marks *m, struct rpc_request *r, uint32_t id, const stru
     free(why);
 }
 
-void marks_on_reached(struct marks *m, uint32_t id, const struct value *params)
-{
-    struct reach reach;
-
-    if (value_get_uint(params, "term", &reach.term) &&
-        value_get_uint(params, "index", &reach.index))
-        mark_store_reach(m->config.store, id, &reach);
-}
-
 /* ----------------------------------------------------------------- connections */
 
 const char *marks_refuse(struct marks *m, uint32_t id, const char *mark)

@@ -1,5 +1,5 @@
-/* Shared by marks.c, which gets the others' agreement to the start of this node, and
- * marks_answer.c, which answers the others. */
+/* Shared by marks.c, which gets the others' agreement to the start of this node,
+ * marks_answer.c, which answers the others, and marks_reach.c. */
 #ifndef HOLDFAST_NODE_MARKS_PRIVATE_H
 #define HOLDFAST_NODE_MARKS_PRIVATE_H
 
@@ -25,6 +25,7 @@ struct other {
     uint64_t spoken_ms;           /* When it was last asked or told. */
     uint64_t log_term, log_index; /* Where its log ended when it last answered; 0: not known. */
     struct reach committed;       /* The last entry that it knew to be committed then. */
+    struct reach told;            /* This node's reach, as told on the present connection. */
 };
 
 struct refusal {
@@ -52,7 +53,8 @@ struct marks {
     bool explained;
     uv_work_t writing;
     uint32_t write_code;
-    struct reach reach, told; /* How far this node's log reaches, and what of that was told. */
+    struct reach reach; /* How far this node's log reaches. */
+    unsigned turn;      /* Place in `others` from which the next stand-by to tell is looked for. */
     struct reach owed;        /* The longest log of the others, if this folder is a copy with a
                                * shorter one; zeros: it is not. */
     struct reach caught_up;   /* End of this log when it was as long as `owed`; or zeros. */
@@ -60,6 +62,17 @@ struct marks {
     char *own_fault; /* Fault that this folder's own files show, or NULL. Owned. */
     bool closing;
 };
+
+static inline bool reach_is_less(const struct reach *a, const struct reach *b)
+{
+    return a->term < b->term || (a->term == b->term && a->index < b->index);
+}
+
+/* Choose the nodes that are told this node's reach now, of those that do not know it, and return
+ * their number. A voter tells all of them; a stand-by tells the voters, and the stand-by whose turn
+ * it is. */
+unsigned marks_choose_hearers(struct marks *m, struct other *ret[OTHERS_MAX]);
+void marks_tell_reach(struct marks *m);
 
 /* Keep this node out of raft: its folder has forgotten something, as `message` says. */
 void marks_forget(struct marks *m, const char *message);
