@@ -73,7 +73,7 @@ static void watch_leadership(struct consensus *c)
     raft_leader(&c->raft, &leader, &address);
     /* While handing leadership over, raft knows no leader and takes no proposals. */
     bool is_leader = raft_state(&c->raft) == RAFT_LEADER && leader == c->raft.id;
-    if (c->held) {
+    if (c->held || guard_misses_leader(c->guard)) {
         leader = 0;
         is_leader = false;
     }

@@ -1,6 +1,5 @@
 #include "consensus/forget_leader.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 
 void forget_leader_hear(struct forget_leader *s, const struct raft_message *message,
@@ -34,6 +33,13 @@ void forget_leader_on_turn(const struct forget_leader *s, struct raft *raft, boo
         (votes(raft) && !waits))
         return;
     forget(raft);
+}
+
+bool forget_leader_is_overdue(const struct forget_leader *s, const struct raft *raft,
+                              uint64_t now_ms)
+{
+    return raft->state == RAFT_FOLLOWER &&
+           now_ms - s->heard_ms >= 2 * (uint64_t)raft->election_timeout;
 }
 
 void forget_leader_if_candidate(struct raft *raft, const struct raft_message *request)

@@ -12,11 +12,16 @@
  *
  * libraft also refuses its vote to the very server that it takes for the leader. But a server that
  * asks for votes in a later term has stepped down. So every follower forgets its leader when that
- * leader asks for votes in a later term. Loop thread. */
+ * leader asks for votes in a later term.
+ *
+ * A follower does not stand either while it writes entries or a snapshot, which lasts for as long
+ * as its disk hangs. That follower keeps its leader in raft, and so refuses its vote: writing a
+ * term would block its loop. But it must not tell anybody that there is a leader. Loop thread. */
 #ifndef HOLDFAST_CONSENSUS_FORGET_LEADER_H
 #define HOLDFAST_CONSENSUS_FORGET_LEADER_H
 
 #include <raft.h>
+#include <stdbool.h>
 #include <stdint.h>
 
 struct forget_leader {
@@ -29,6 +34,9 @@ void forget_leader_hear(struct forget_leader *s, const struct raft_message *mess
 /* Call it at the end of every turn of the loop. `waits`: this server lets another one lead. */
 void forget_leader_on_turn(const struct forget_leader *s, struct raft *raft, bool waits,
                            uint64_t now_ms);
+/* Return whether this follower has not heard its leader for the longest election time-out. */
+bool forget_leader_is_overdue(const struct forget_leader *s, const struct raft *raft,
+                              uint64_t now_ms);
 /* Call it before raft is given `request`, a RequestVote. */
 void forget_leader_if_candidate(struct raft *raft, const struct raft_message *request);
 

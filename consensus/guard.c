@@ -214,6 +214,11 @@ void guard_set_folder(struct guard *g, const char *dir)
     g->cut.dir = dir;
 }
 
+bool guard_misses_leader(const struct guard *g)
+{
+    return forget_leader_is_overdue(&g->forget_leader, g->io->data, clock_boot_ms());
+}
+
 bool guard_is_taking_snapshot(const struct guard *g)
 {
     return g->taking;

@@ -232,6 +232,9 @@ const struct histogram *guard_write_times(const struct guard *g);
  * clock_boot_ms(). 0: not known, since it was long ago or before this process. */
 uint64_t guard_arrived_ms(const struct guard *g, raft_index index);
 
+/* Return whether the leader that raft names has long been silent: see forget_leader.h. */
+bool guard_misses_leader(const struct guard *g);
+
 /* Return whether a snapshot of this node's own state is being written. */
 bool guard_is_taking_snapshot(const struct guard *g);
 

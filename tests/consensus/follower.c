@@ -1,6 +1,7 @@
 /* One follower of real libraft. The test plays its leaders. */
 #include <criterion/criterion.h>
 
+#include "base/clock.h"
 #include "consensus/consensus_private.h"
 #include "consensus/guard_private.h"
 #include "tests/consensus/world.h"
@@ -191,5 +192,23 @@ Test(follower, a_leader_that_asks_for_votes_is_no_leader_any_more)
     cr_expect_not(grants_pre_vote(&f, 2, 2), "this one is from before it was elected");
     cr_expect(grants_pre_vote(&f, 2, 3));
     cr_expect(grants_pre_vote(&f, 3, 3));
+    world_teardown(&f.world);
+}
+
+/* libraft lets no follower stand for election while it writes entries. */
+Test(follower, a_dead_leader_is_not_named_while_the_disk_hangs)
+{
+    struct follower f;
+
+    setup(&f, 0);
+    append(&f, 2, after(1, 1), plain(2), 1);
+    RUN_UNTIL(&f.world, f.raft->last_stored == 2);
+    f.raft->last_stored = 1; /* As if the write had not ended. */
+    append(&f, 2, after(1, 1), plain(2), 1);
+    uint64_t silent_ms = clock_boot_ms() + UINT64_C(2) * f.world.election_ms;
+    RUN_UNTIL(&f.world, clock_boot_ms() >= silent_ms);
+    world_step(&f.world);
+    cr_expect_eq(consensus_leader(f.node->consensus), 0);
+    cr_expect_not(grants_pre_vote(&f, 3, 3), "writing a term would block the loop");
     world_teardown(&f.world);
 }
