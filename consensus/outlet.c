@@ -200,6 +200,9 @@ static void on_gone(struct channel *c, uv_stream_t *stream, void *data)
     if (c == o->serving) {
         o->serving = NULL;
         disconnect(o, false);
+        /* The entries that wait follow a gap now. The peer would reject them all before it gets
+         * the missing ones, so on a slow link that breaks again and again it would get none. */
+        outbox_thin(&o->outbox, 0);
     } else if (stream == NULL) {
         o->coming = NULL;
         dial_failed(o);

@@ -127,6 +127,22 @@ Test(outlet, entries_do_not_wait_for_a_peer_that_cannot_be_reached)
     stage_teardown(&s);
 }
 
+Test(outlet, entries_that_wait_end_with_their_connection)
+{
+    struct stage s;
+
+    stage_setup(&s);
+    stage_settle(&s);
+    for (raft_index i = 1; i <= 100; i++)
+        stage_send(&s, with_entry(i));
+    rpc_close(s.far.conn);
+    STAGE_UNTIL(&s, s.receipts == s.sent);
+    stage_send(&s, stage_heartbeat(3, 0));
+    STAGE_UNTIL(&s, s.far.heard_count > 0);
+    cr_assert_eq(s.far.heard[0].append_entries.n_entries, 0, "entries after a gap are of no use");
+    stage_teardown(&s);
+}
+
 Test(outlet, an_address_that_is_none_loses_the_message)
 {
     struct stage s;
