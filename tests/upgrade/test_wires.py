@@ -11,6 +11,12 @@ from test_large_state import TEXT, change_texts, snapshots
 pytestmark = pytest.mark.skipif(not (OLD / "built").exists(), reason="make upgrade builds it")
 
 
+def segments(cluster, node):
+    """The first and the last entry of each closed segment."""
+    return [tuple(map(int, path.name.split("-")))
+            for path in (cluster.dir / node / "raft").glob("[0-9]*-*[0-9]")]
+
+
 @pytest.mark.parametrize("sender, receiver", [(NEW, OLD), (OLD, NEW)], ids=["to-old", "to-new"])
 def test_a_snapshot_goes_between_the_versions(sender, receiver):
     with Mixed() as c, contextlib.closing(Client(c)) as client:
@@ -22,13 +28,16 @@ def test_a_snapshot_goes_between_the_versions(sender, receiver):
             assert client.change("resource.create", name=f"r{i}", group="large", type="process",
                                  properties={"CommandLine": "a" * TEXT}) == 0
         # After a snapshot 16 MiB of the log are kept: after the second n3 is too far behind.
+        # A snapshot is logged before it is written, so only the third shows that the second is.
         for letter in "bc" * 200:
-            if min(snapshots(c, "n1"), snapshots(c, "n2")) > 1:
+            if min(snapshots(c, "n1"), snapshots(c, "n2")) > 2:
                 break
             change_texts(client, range(8), letter)
         else:
             pytest.fail("no snapshots are taken")
+        lacks = max(last for _, last in segments(c, "n3")) + 1
+        assert min(segments(c, "n1") + segments(c, "n2"))[0] > lacks, "only a snapshot helps n3"
         c.start("n3", receiver)
         wait_for(lambda: len({d["objects"] for d in ask_all(c, "cluster.digest").values()}) == 1)
-        assert [*(c.dir / "n3").rglob("snapshot-*")] and not snapshots(c, "n3"), "it was sent one"
+        assert [*(c.dir / "n3").rglob("snapshot-*")]
         assert not c.diverged()
