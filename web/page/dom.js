@@ -52,7 +52,11 @@ function update(element, view) {
     const before = drawn.get(element)?.props ?? {};
 
     drawn.set(element, view);
-    for (const name in { ...before, ...view.props }) {
+    for (const name in before) {
+        if (!(name in view.props))
+            setProp(element, name, undefined);
+    }
+    for (const name in view.props) {
         if (before[name] !== view.props[name])
             setProp(element, name, view.props[name]);
     }

@@ -35,8 +35,16 @@ function prepare(groups) {
 export const isFound = ({ name, resources }) => [{ name }, ...resources ?? []].some(
     thing => thing.name?.toLowerCase().includes(state.query));
 
-/** @type {(event: {currentTarget: HTMLElement}) => void} */
-const open = ({ currentTarget }) => showGroup(currentTarget.dataset.focus ?? '');
+/**
+ * Handles the clicks of a whole list: a handler on each of 8,000 tiles delays the first paint.
+ * @type {(event: {target: HTMLElement}) => void}
+ */
+function open({ target }) {
+    const name = target.closest('button')?.dataset.focus;
+
+    if (name !== undefined)
+        showGroup(name);
+}
 
 /**
  * A group is a button, but not in the past: the dialog would tell of the present.
@@ -47,11 +55,10 @@ function groupElement(look, group, props, ...content) {
         'key': group.name,
         'data-focus': group.name,
         'data-mark': knownMark(group.mark),
-        'data-dimmed': state.query !== '' && !isFound(group),
+        'data-dimmed': state.query === '' ? undefined : !isFound(group),
     };
 
-    return state.atMs === null ? h(`button.${look}`, { ...common, ...props, onclick: open },
-            content) :
+    return state.atMs === null ? h(`button.${look}`, { ...common, ...props }, content) :
         h(`div.${look}`, { ...common, ...props, tabindex: null }, content);
 }
 
@@ -108,11 +115,12 @@ export function groupsView(groups, where, asTiles) {
         'same': `${state.atMs === null} ${state.query}\n${digest}`,
         'role': 'toolbar',
         'aria-label': `Groups ${where}`,
+        'onclick': open,
         'onkeydown': moveFocus,
     };
 
     return [
-        named.length > 0 && h('div.rows', { onkeydown: moveFocus },
+        named.length > 0 && h('div.rows', { onclick: open, onkeydown: moveFocus },
             named.map(group => row(group, !asTiles))),
         named.length < sorted.length &&
         h('div.tiles', tiles, () => sorted.slice(named.length).map(tile)),

@@ -2,7 +2,7 @@
 import { ago } from './clock.js';
 import { h } from './dom.js';
 import { visitorView } from './login.js';
-import { button, counted, knownMark, mark, MARKS } from './parts.js';
+import { button, counted, figure, knownMark, mark, MARKS } from './parts.js';
 import { showMoment } from './past.js';
 import { isSilent } from './shown.js';
 import { isLive, state } from './state.js';
@@ -39,7 +39,7 @@ export const verdictView = ({ verdict }) =>
 
 /** @type {(part: number|undefined, all: number|undefined, noun: string) => string} */
 const share = (part, all, noun) =>
-    `${part?.toLocaleString('en') ?? '?'} of ${counted(all ?? 0, noun)}`;
+    `${typeof part === 'number' ? figure(part) : '?'} of ${counted(all ?? 0, noun)}`;
 
 /** @type {() => View} */
 function riskView() {

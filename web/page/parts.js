@@ -36,9 +36,14 @@ export function mark(name) {
 export const button = (label, onclick, look = '', props = {}) =>
     h('button', { type: 'button', class: look || null, onclick, ...props }, label);
 
+/**
+ * Writes 8000 as "8,000". Intl would delay the first paint, since it loads its tables first.
+ * @type {(count: number) => string}
+ */
+export const figure = count => String(count).replace(/\B(?=(\d{3})+$)/g, ',');
+
 /** @type {(count: number, noun: string) => string} */
-export const counted = (count, noun) =>
-    `${count.toLocaleString('en')} ${noun}${count === 1 ? '' : 's'}`;
+export const counted = (count, noun) => `${figure(count)} ${noun}${count === 1 ? '' : 's'}`;
 
 /** @type {Record<string, string>} */
 const STATE_WORDS = {

@@ -17,8 +17,11 @@ const FIRST_GROUP = 'There is no group yet. Groups are made in a shell on a node
     '`holdfast group create NAME` and `holdfast resource create`, or from a file with ' +
     '`holdfast apply FILE`. This page then starts, moves and explains them.';
 
-/** n2 comes before n10. */
-const byName = new Intl.Collator('en', { numeric: true });
+/**
+ * Pads the numbers in a name, so that n2 comes before n10.
+ * @type {(node: NodeBrief) => string}
+ */
+const sortKey = ({ name }) => name.toLowerCase().replace(/\d+/g, digits => digits.padStart(20));
 
 /** @type {(node: NodeBrief) => boolean} */
 const isAway = node => !!node.down || node.mark === 'critical' || node.mark === 'unknown';
@@ -75,7 +78,7 @@ export function placesView({ nodes, unplaced }) {
         unplaced?.length ?? 0);
     const asTiles = count > ROWS_UP_TO_GROUPS || (nodes?.length ?? 0) > ROWS_UP_TO_NODES;
     const size = count >= SMALL_TILES_FROM_GROUPS ? 'huge' : asTiles ? 'large' : 'small';
-    const ordered = [...nodes ?? []].sort((a, b) => byName.compare(a.name, b.name));
+    const ordered = [...nodes ?? []].sort((a, b) => sortKey(a) < sortKey(b) ? -1 : 1);
 
     return [
         count === 0 && isLive() && note('notice', prose(FIRST_GROUP)),
