@@ -60,7 +60,8 @@ static struct effect *effect_add(const struct folding *f, struct story *s, uint6
                               .name = text_keep(&s->arena, name),
                               .from = story_node_name(f, s, owner),
                               .index = f->event->index,
-                              .state = GROUP_PENDING};
+                              .state = GROUP_PENDING,
+                              .outcome = GROUP_PENDING};
     effect->to = effect->from;
     if ((count & (count - 1)) == 0) /* The array doubles. */
         s->effects = xrealloc(s->effects, (count == 0 ? 1 : 2 * count) * sizeof *s->effects);
@@ -152,12 +153,14 @@ void effects_tell_return(const struct chronicle *ch, const struct track *t, uint
         ch->told(first->story->kind, now_ms - first->left_ms, ch->told_data);
 }
 
-void effects_settle(struct track *t, uint64_t now_ms)
+void effects_settle(struct track *t, enum group_state outcome, uint64_t now_ms)
 {
     t->settled_ms = now_ms;
-    for (struct effect *effect = t->last; effect != NULL; effect = effect_close(effect))
+    for (struct effect *effect = t->last; effect != NULL; effect = effect_close(effect)) {
+        effect->outcome = outcome;
         if (effect->left_ms != 0 && now_ms > effect->left_ms)
             effect->away_ms += now_ms - effect->left_ms;
+    }
 }
 
 void effects_cut_short(struct chronicle *ch)

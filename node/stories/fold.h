@@ -85,8 +85,8 @@ void effects_leave_behind(const struct folding *f, struct story *s);
 /* Tell the chronicle's watcher that the group runs again, if it was away. Call this before
  * effects_settle(). */
 void effects_tell_return(const struct chronicle *ch, const struct track *t, uint64_t now_ms);
-/* End all open effects of the group: it is as it should be. */
-void effects_settle(struct track *t, uint64_t now_ms);
+/* End all open effects of the group: it is as it should be, in the state `outcome`. */
+void effects_settle(struct track *t, enum group_state outcome, uint64_t now_ms);
 /* End all open effects of all groups, because their ends will not be seen. */
 void effects_cut_short(struct chronicle *ch);
 /* Let no track point to an effect of `s` any more. */

@@ -142,6 +142,7 @@ static void advance(const struct folding *f, struct effect *effect, bool is_new)
     if (e->cause == CAUSE_CANCELLED || e->cause == CAUSE_RETURNED ||
         e->cause == CAUSE_STAYED_ONLINE)
         effect->setback = e->cause;
+    effect->ran_whole |= e->from == GROUP_ONLINE;
     effect->state = (enum group_state)e->to;
     effect_go_to(effect, story_node_name(f, s, e->node));
 }
@@ -199,7 +200,7 @@ void fold_group(const struct folding *f)
         if (settles(f, effect)) {
             if (state_runs(e->to))
                 effects_tell_return(f->chronicle, t, e->stamp_ms);
-            effects_settle(t, e->stamp_ms);
+            effects_settle(t, effect->state, e->stamp_ms);
         }
         story_take(f, s);
     }

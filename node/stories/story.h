@@ -64,9 +64,11 @@ struct effect {
     bool unknown;    /* The end fell into a gap. */
     bool with_node;  /* `left_ms` is the last sign of life of the story's node. */
     bool then_failed;    /* The group ran, and failed soon after: another story tells that. */
+    bool ran_whole;      /* The group was Online when the effect began. */
     bool left_behind;    /* A drain did not move the group; `setback` says why. */
     const char *overdue; /* The first resource whose stop ran into its timeout; may be NULL. */
     enum group_state state;
+    enum group_state outcome; /* The state in which the group settled, also if `taken_over`. */
     enum cause setback; /* Why the operation was given up or undone; else CAUSE_NONE. */
     uint64_t left_ms;   /* Since when the group is away; 0: it is not. */
     uint64_t away_ms;   /* Without the time since `left_ms`. */

@@ -69,8 +69,9 @@ static void add_verdict(struct telling *t, const struct effect *effect, struct a
 
     if (effect->verdict == CAUSE_RESTART)
         telling_add(t, a,
-                    effect->from == effect->to && effect->hops == NULL ? "It was restarted in place"
-                                                                       : "It was restarted there");
+                    arena_printf(
+                        a, "It was %srestarted %s", telling_is_not_back(effect) ? "to be " : "",
+                        effect->from == effect->to && effect->hops == NULL ? "in place" : "there"));
     else if (effect->verdict == CAUSE_FAILOVER)
         telling_add(t, a, "No restart was left to try, so its group was failed over");
     else if (effect->verdict != CAUSE_NONE && effect->verdict != CAUSE_RETURNED &&

@@ -30,6 +30,8 @@ struct telling telling_of_settings(const struct story *s, struct arena *a);
 struct telling telling_of_access(const struct story *s, struct arena *a);
 /* Return whether the group did not end up as the effect's story meant it to. */
 bool telling_has_missed_its_aim(const struct effect *effect);
+/* Return whether the group's absence has ended with less running than before. */
+bool telling_is_not_back(const struct effect *effect);
 /* Append a sentence to the text. */
 void telling_add(struct telling *t, struct arena *a, const char *sentence);
 void telling_add_author(struct telling *t, const struct story *s, struct arena *a);

@@ -25,6 +25,21 @@ static bool has_not_arrived(const struct effect *effect)
            effect->state != GROUP_PARTIAL_ONLINE;
 }
 
+/* Get the state in which the absence of a group ended, if that is less than Online; else NULL. */
+static const char *lesser_return(const struct effect *effect)
+{
+    if (effect->away_ms == 0)
+        return NULL;
+    if (effect->outcome == GROUP_PARTIAL_ONLINE)
+        return ", then only partly online";
+    return effect->outcome == GROUP_OFFLINE && effect->taken_over ? ", then Offline" : NULL;
+}
+
+bool telling_is_not_back(const struct effect *effect)
+{
+    return lesser_return(effect) != NULL && (effect->ran_whole || effect->outcome == GROUP_OFFLINE);
+}
+
 static const char *setback_in_words(const struct effect *effect)
 {
     switch (effect->setback) {
@@ -59,7 +74,7 @@ static const char *trouble_of(const struct effect *effect)
 
 enum sign telling_sign_of_effect(const struct effect *effect)
 {
-    if (trouble_of(effect) != NULL || effect->overdue != NULL)
+    if (trouble_of(effect) != NULL || effect->overdue != NULL || telling_is_not_back(effect))
         return SIGN_WARNING;
     return effect->state == GROUP_OFFLINE && !effect->taken_over ? SIGN_OFF : SIGN_OK;
 }
@@ -110,5 +125,6 @@ const char *telling_of_effect(const struct effect *effect, const char *now, stru
     /* The time until a start that did not last would read as the whole interruption. */
     if (effect->away_ms == 0 || effect->then_failed)
         return text;
-    return arena_printf(a, "%s, away for %s", text, text_duration(a, effect->away_ms));
+    return arena_printf(a, "%s, away for %s%s", text, text_duration(a, effect->away_ms),
+                        lesser_return(effect) != NULL ? lesser_return(effect) : "");
 }

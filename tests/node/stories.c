@@ -267,6 +267,64 @@ Test(stories, a_group_that_never_ran_on_its_new_owner_has_not_arrived)
     tale_teardown(&t);
 }
 
+static void order(struct tale *t, enum command_kind kind, const char *name)
+{
+    apply(t, 0, &(struct command){.kind = kind, .name = name});
+}
+
+/* Let g0 fail and hang in its restart, and terminate it after 150 s. */
+static void give_up_a_restart(struct tale *t)
+{
+    wait_ms(t, 61000);
+    crash(t, "g0", "crash");
+    wait_ms(t, 1000);
+    wait_ms(t, 149000);
+    apply(t, 0,
+          &(struct command){.kind = COMMAND_RESOURCE_OFFLINE,
+                            .name = "g0",
+                            .operate.flags = RESOURCE_OFFLINE_FORCE_WITH_TERMINATION});
+    report(t, "g0", (struct report){.event = REPORT_OFFLINE});
+}
+
+Test(stories, a_group_that_runs_only_in_part_is_not_told_as_back)
+{
+    struct tale t;
+
+    tale_setup(&t, 1);
+    apply(&t, 0,
+          &(struct command){.kind = COMMAND_RESOURCE_CREATE,
+                            .name = "address",
+                            .settings = {.group = "g0", .type = "Dummy"}});
+    order(&t, COMMAND_RESOURCE_ONLINE, "address");
+    come_online(&t, "address");
+    give_up_a_restart(&t);
+    const struct story *s =
+        expect_told(&t, 1,
+                    "g0 failed. On a: crash (error 1067). It was to be restarted in place. | g0 on "
+                    "a, away for 2 min, then only partly online");
+    cr_expect_eq(telling_sign_of_effect(s->effects[0]), SIGN_WARNING);
+    order(&t, COMMAND_GROUP_MOVE, "g0");
+    report(&t, "address", (struct report){.event = REPORT_OFFLINE});
+    come_online(&t, "address");
+    s = expect_told(&t, 0, "g0 was moved.  | g0 a → b, away for 0.5 s, then only partly online");
+    cr_expect_eq(telling_sign_of_effect(s->effects[0]), SIGN_OK, "it has lost nothing by the move");
+    tale_teardown(&t);
+}
+
+Test(stories, a_group_that_is_stopped_while_it_is_away_is_not_told_as_back)
+{
+    struct tale t;
+
+    tale_setup(&t, 1);
+    give_up_a_restart(&t);
+    const struct story *s =
+        expect_told(&t, 1,
+                    "g0 failed. On a: crash (error 1067). It was to be restarted in place. | g0 on "
+                    "a, away for 2 min, then Offline");
+    cr_expect_eq(telling_sign_of_effect(s->effects[0]), SIGN_WARNING);
+    tale_teardown(&t);
+}
+
 /* ----------------------------------------------------------------- drains */
 
 static void drain_a(struct tale *t)
