@@ -181,6 +181,7 @@ void chronicle_on_command(struct chronicle *ch, const struct cluster *c, const s
             archive_add(&ch->archive, e, ch->seen);
     }
     silences_end_command(&ch->silences, c, cmd);
+    outage_end_command(ch, c);
     keep_within_limits(ch);
 }
 

@@ -114,6 +114,9 @@ struct story *story_of_command(const struct folding *f);
 /* Look for a standstill before the command that has just been applied to `c`. Call this before
  * silences_begin_command(). */
 void outage_begin_command(struct chronicle *ch, const struct cluster *c);
+/* Forget the standstill, and take its story back, once the renewals have shown it to be a jump of
+ * the clock. Call this after silences_end_command(). */
+void outage_end_command(struct chronicle *ch, const struct cluster *c);
 /* Return whether a standstill has ended a short while before the event. */
 bool outage_is_recent(const struct folding *f);
 /* Each of the next three gets the outage that explains the event, or NULL, and may begin it. */

@@ -4,7 +4,9 @@
  * that is longer than a lease has ended all leases. A clock that jumps leaves the same hole in the
  * stamps: therefore the story begins only with an event that bears the outage out. That is a lease
  * that ran out, or a node that comes up, unless the other nodes' own clocks show the jump. The loss
- * of a node does not, since the next leader's clock may be ahead, unless no node has renewed. */
+ * of a node does not, since the next leader's clock may be ahead, unless no node has renewed.
+ *
+ * A jump shows only with the second renewal after it. A story that began sooner is taken back. */
 #include "node/stories/fold.h"
 
 /* Nodes come up, and monitors report the end of their leases, within this time after an outage. */
@@ -26,6 +28,50 @@ void outage_begin_command(struct chronicle *ch, const struct cluster *c)
     *still = (struct standstill){.from_ms = from_ms, .to_ms = now_ms, .index = cluster_index(c)};
 }
 
+/* Return whether the standstill is no outage, as far as the nodes' own clocks tell by now. */
+static bool is_jump(const struct chronicle *ch, const struct cluster *c)
+{
+    const struct standstill *still = &ch->standstill;
+    uint64_t jump_ms = silences_jump_ms(&ch->silences);
+
+    return jump_ms != 0 && !silence_outlasts_leases(c, still->from_ms + jump_ms, still->to_ms);
+}
+
+/* Take `jump_ms` out of the times of `s`, which all count from the beginning of its outage. */
+static void take_back(struct story *s, uint64_t jump_ms)
+{
+    struct outage *o = s->outage;
+
+    for (unsigned i = 0; i < s->effect_count; i++) {
+        struct effect *effect = s->effects[i];
+
+        if (effect->left_ms == o->from_ms)
+            effect->left_ms += jump_ms;
+        if (effect->away_ms >= jump_ms)
+            effect->away_ms -= jump_ms;
+    }
+    o->from_ms += jump_ms;
+    o->jump_ms = jump_ms;
+}
+
+/* The verdict is final, so it waits for a lease: by then no renewal is one that was held up. */
+void outage_end_command(struct chronicle *ch, const struct cluster *c)
+{
+    struct standstill *still = &ch->standstill;
+    uint64_t now_ms = cluster_now_ms(c), length_ms = still->to_ms - still->from_ms;
+
+    if (now_ms > still->to_ms + AFTERMATH_MS || !silence_outlasts_leases(c, still->to_ms, now_ms) ||
+        !is_jump(ch, c))
+        return;
+    uint64_t jump_ms = silences_jump_ms(&ch->silences);
+    if (jump_ms > length_ms)
+        jump_ms = length_ms;
+    if (still->story != NULL)
+        take_back(still->story, jump_ms);
+    silences_take_out(&ch->silences, still->from_ms, jump_ms);
+    *still = (struct standstill){0};
+}
+
 bool outage_is_recent(const struct folding *f)
 {
     const struct standstill *still = &f->chronicle->standstill;
@@ -33,15 +79,11 @@ bool outage_is_recent(const struct folding *f)
     return still->to_ms != 0 && f->event->stamp_ms <= still->to_ms + AFTERMATH_MS;
 }
 
-/* Return whether a node that comes up now belongs to an outage. */
-static bool takes_arrivals(const struct folding *f)
+/* Return whether the event may belong to an outage that has just ended. */
+static bool follows_outage(const struct folding *f)
 {
-    const struct standstill *still = &f->chronicle->standstill;
-    uint64_t jump_ms = still->story == NULL ? silences_jump_ms(&f->chronicle->silences) : 0;
-
     return outage_is_recent(f) &&
-           (jump_ms == 0 ||
-            silence_outlasts_leases(f->cluster, still->from_ms + jump_ms, still->to_ms));
+           (f->chronicle->standstill.story != NULL || !is_jump(f->chronicle, f->cluster));
 }
 
 static struct story *outage_story(const struct folding *f)
@@ -60,7 +102,7 @@ static struct story *outage_story(const struct folding *f)
 
 struct story *outage_of_lapse(const struct folding *f, struct silence silence)
 {
-    bool is_explained = outage_is_recent(f) && silence.from_ms < f->chronicle->standstill.to_ms;
+    bool is_explained = follows_outage(f) && silence.from_ms < f->chronicle->standstill.to_ms;
 
     return is_explained ? outage_story(f) : NULL;
 }
@@ -117,7 +159,7 @@ struct story *outage_of_departure(const struct folding *f, bool has_story)
     const struct standstill *still = &f->chronicle->standstill;
     bool restarts = e->cause == CAUSE_NODE_RESTARTED;
     /* An event that has a story already cannot begin another. */
-    bool may_begin = !has_story && takes_arrivals(f) && (restarts || !is_any_heard(f));
+    bool may_begin = !has_story && follows_outage(f) && (restarts || !is_any_heard(f));
 
     if (e->cause == CAUSE_NODE_STOPPED || (still->story == NULL && !may_begin) ||
         silences_heard_ms(&f->chronicle->silences, e->node) >= still->to_ms)
@@ -141,7 +183,7 @@ struct story *outage_of_arrival(const struct folding *f)
         casualty_of(took, e->node)->back_index = e->index;
     if (still->story != NULL && still->node_index == e->index)
         return still->story; /* The node has started anew. */
-    if (!takes_arrivals(f) || (took != NULL && took == still->story) ||
+    if (!follows_outage(f) || (took != NULL && took == still->story) ||
         silences_heard_ms(&f->chronicle->silences, e->node) >= still->to_ms)
         return NULL;
     struct story *s = outage_story(f);

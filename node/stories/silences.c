@@ -129,6 +129,18 @@ uint64_t silences_jump_ms(const struct silences *s)
     return least_ms != UINT64_MAX ? least_ms : 0;
 }
 
+void silences_take_out(struct silences *s, uint64_t at_ms, uint64_t jump_ms)
+{
+    for (struct heard *h = s->nodes; h < s->nodes + NODES_MAX && h->node != 0; h++) {
+        if (h->at_ms <= at_ms) {
+            h->at_ms += jump_ms;
+            h->stall_ms = 0;
+        }
+        if (h->last.from_ms <= at_ms && h->last.from_ms + h->last.ms >= at_ms + jump_ms)
+            h->last = (struct silence){h->last.from_ms + jump_ms, h->last.ms - jump_ms, 0};
+    }
+}
+
 bool silence_outlasts_leases(const struct cluster *c, uint64_t from_ms, uint64_t to_ms)
 {
     const struct node *n = NULL;

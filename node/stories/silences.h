@@ -37,6 +37,8 @@ struct silence silences_recent(const struct silences *s, const struct cluster *c
  * nodes say that have lived and renewed since; 0: no node can tell yet. */
 uint64_t silences_jump_ms(const struct silences *s);
 void silences_mark(struct silences *s);
+/* Take a jump of the stamps by `jump_ms`, just after `at_ms`, out of the silences that span it. */
+void silences_take_out(struct silences *s, uint64_t at_ms, uint64_t jump_ms);
 
 /* Return whether every lease has run out at `to_ms` if the log has no command since `from_ms`.
  * Below level 3 the state does not know how long leases last, and the answer is false. */

@@ -158,6 +158,37 @@ static struct telling of_outage(const struct story *s, struct arena *a)
     return t;
 }
 
+/* Tell what happened to nodes in a story that was taken for an outage at first. */
+static struct telling of_jump(const struct story *s, struct arena *a)
+{
+    const struct outage *o = s->outage;
+    const struct {
+        const struct story_names *nodes;
+        const char *kind, *did;
+        enum sign sign;
+    } parts[] = {
+        {&o->lost, "node-lost", o->lost.count > 1 ? "were lost" : "was lost", SIGN_WARNING},
+        {&o->restarted, "node-restarted", "started anew", SIGN_WARNING},
+        {&o->returned, "node-up", "came back", SIGN_OK}};
+    struct telling t = {"lapse", SIGN_WARNING, "A lease ran out", ""};
+    bool has_title = false;
+
+    for (size_t i = 0; i < sizeof parts / sizeof parts[0]; i++) {
+        if (parts[i].nodes->count == 0)
+            continue;
+        const char *said = arena_printf(a, "%s %s", telling_names(parts[i].nodes, a), parts[i].did);
+        if (has_title)
+            telling_add(&t, a, said);
+        else
+            t = (struct telling){parts[i].kind, parts[i].sign, said, ""};
+        has_title = true;
+    }
+    telling_add(&t, a,
+                arena_printf(a, "Just before, the cluster's clock had jumped ahead by %s",
+                             text_duration(a, o->jump_ms)));
+    return t;
+}
+
 struct telling telling_of_node(const struct story *s, struct arena *a)
 {
     struct telling t;
@@ -168,7 +199,7 @@ struct telling telling_of_node(const struct story *s, struct arena *a)
     case STORY_ARRIVAL:
         return of_arrival(s, a);
     case STORY_OUTAGE:
-        return of_outage(s, a);
+        return s->outage->jump_ms != 0 ? of_jump(s, a) : of_outage(s, a);
     case STORY_PAUSE:
         t = of_pause(s, a);
         if (s->drain == CAUSE_DRAIN_FAILED)

@@ -195,6 +195,42 @@ Test(stories, a_leader_that_restarts_under_a_successor_whose_clock_is_ahead_make
     tale_teardown(&t);
 }
 
+Test(stories, an_outage_is_taken_back_when_the_renewals_show_a_jump_of_the_clock)
+{
+    struct tale t;
+
+    setup_with_leases(&t);
+    renew_by_clocks(&t, 60250, 250, B);
+    start_node(&t, 0, A);
+    report(&t, "g0", (struct report){.event = REPORT_ONLINE});
+    for (unsigned i = 0; i < 2; i++)
+        renew_by_clocks(&t, 1000, 1000, B);
+    const struct story *s = expect_told(
+        &t, 0,
+        "a started anew. Just before, the cluster's clock had jumped ahead by 60 s. | g0 on a, "
+        "away for 0.2 s");
+    cr_expect_str_eq(telling_of_story(s, &t.arena).kind, "node-restarted");
+    tale_lose(&t, C);
+    expect_told(&t, 0, "c was lost. It was not heard of for 2.0 s.");
+    tale_teardown(&t);
+}
+
+Test(stories, a_lease_that_runs_out_after_a_jump_of_the_clock_makes_no_outage)
+{
+    struct tale t;
+
+    setup_with_leases(&t);
+    renew_by_clocks(&t, 60000, 250, B);
+    renew(&t, 250, B);
+    for (unsigned i = 0; i < 2; i++)
+        renew(&t, 700, B);
+    report(&t, "g0", (struct report){.event = REPORT_FAILED, .code = ERROR_CLUSTER_NODE_DOWN});
+    cr_expect_eq(chronicle_newest(t.chronicle)->kind, STORY_LAPSE);
+    come_online(&t, "g0");
+    cr_expect_lt(chronicle_newest(t.chronicle)->effects[0]->away_ms, 3000u);
+    tale_teardown(&t);
+}
+
 Test(stories, a_renewal_that_has_waited_through_an_outage_does_not_hide_it)
 {
     for (unsigned fresh_ones = 0; fresh_ones < 2; fresh_ones++) {
@@ -206,7 +242,9 @@ Test(stories, a_renewal_that_has_waited_through_an_outage_does_not_hide_it)
         if (fresh_ones > 0)
             renew_by_clocks(&t, 250, 60000, A);
         start_node(&t, 0, B);
-        cr_expect_eq(chronicle_newest(t.chronicle)->kind, STORY_OUTAGE);
+        renew_by_clocks(&t, 1000, fresh_ones > 0 ? 1000 : 61000, A);
+        renew_by_clocks(&t, 1000, 1000, A);
+        cr_expect_str_eq(telling_of_story(chronicle_newest(t.chronicle), &t.arena).kind, "outage");
         tale_teardown(&t);
     }
 }
