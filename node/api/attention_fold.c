@@ -7,7 +7,43 @@
 #include <stdlib.h>
 
 #include "base/memory.h"
+#include "base/text.h"
 #include "node/api/attention_private.h"
+
+static const struct group_rule *const rules[] = {
+    &attention_obstacle_rule, &attention_ending_rule,     &attention_unfenced_rule,
+    &attention_failed_rule,   &attention_offline_rule,    &attention_late_rule,
+    &attention_failing_rule,  &attention_incomplete_rule, &attention_no_failover_rule,
+    &attention_queued_rule,
+};
+enum { RULE_COUNT = sizeof rules / sizeof rules[0] };
+
+/* ------------------------------------------------------------------ words */
+
+bool fold_is_one(const struct fold *fold)
+{
+    return fold->names.count == 1;
+}
+
+const char *fold_subject(const struct finder *f, const struct fold *fold)
+{
+    return arena_printf(f->a, "group%s %s", plural_s(fold->names.count),
+                        attention_names_text(f, &fold->names));
+}
+
+const char *fold_ask_why(const struct finder *f, const struct fold *fold)
+{
+    return arena_printf(f->a, "`holdfast why %s`", fold->names.first[0]);
+}
+
+const char *fold_with_names(const struct finder *f, const struct fold *fold, const char *text)
+{
+    return fold_is_one(fold) ? text
+                             : arena_printf(f->a, "%s. The first: %s",
+                                            attention_names_text(f, &fold->names), text);
+}
+
+/* ---------------------------------------------------------------- folding */
 
 /* All that one rule has found. */
 struct tally {
@@ -103,8 +139,8 @@ static void add_maintenance(const struct finder *f, const struct attention_names
 
 static void tally_group(const struct finder *f, const struct group *g, struct tally *tallies)
 {
-    for (unsigned i = 0; i < attention_group_rule_count; i++) {
-        const struct group_rule *rule = &attention_group_rules[i];
+    for (unsigned i = 0; i < RULE_COUNT; i++) {
+        const struct group_rule *rule = rules[i];
         struct finding found = {.group = g, .cause = g->owner};
 
         if (!rule->applies(f, &found))
@@ -118,7 +154,7 @@ static void tally_group(const struct finder *f, const struct group *g, struct ta
 
 void attention_of_groups(const struct finder *f)
 {
-    struct tally *tallies = arena_alloc(f->a, attention_group_rule_count * sizeof *tallies);
+    struct tally *tallies = arena_alloc(f->a, RULE_COUNT * sizeof *tallies);
     struct attention_names in_maintenance = {0};
     const struct group *g = NULL;
 
@@ -128,8 +164,8 @@ void attention_of_groups(const struct finder *f)
             if (g->resources[i]->maintenance)
                 attention_names_add(&in_maintenance, g->resources[i]->name);
     }
-    for (unsigned i = 0; i < attention_group_rule_count; i++) {
-        add_items(f, &attention_group_rules[i], &tallies[i]);
+    for (unsigned i = 0; i < RULE_COUNT; i++) {
+        add_items(f, rules[i], &tallies[i]);
         free(tallies[i].folds);
     }
     if (in_maintenance.count > 0)

@@ -3,7 +3,7 @@
 #include "node/api/attention_private.h"
 #include "node/api/standing.h"
 
-bool attention_is_late(const struct finder *f, struct finding *found)
+static bool is_late(const struct finder *f, struct finding *found)
 {
     found->since_ms = found->group->since_ms;
     return standing_is_late(found->group, f->facts->now_ms);
@@ -24,8 +24,8 @@ static const struct resource *slowest_resource(const struct group *g)
     return slowest;
 }
 
-void attention_describe_late(const struct finder *f, const struct fold *fold,
-                             struct attention_item *item)
+static void describe_late(const struct finder *f, const struct fold *fold,
+                          struct attention_item *item)
 {
     const struct group *g = fold->oldest.group;
     const struct resource *r = slowest_resource(g);
@@ -55,3 +55,6 @@ void attention_describe_late(const struct finder *f, const struct fold *fold,
                                 r->name, r->name);
     item->resource = r->name;
 }
+
+const struct group_rule attention_late_rule = {ATTENTION_GROUP_LATE, BY_OWNER, true, is_late,
+                                               describe_late};

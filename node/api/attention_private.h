@@ -56,6 +56,14 @@ struct fold {
     struct attention_names names;
 };
 
+bool fold_is_one(const struct fold *fold);
+/* Get "group web", or "groups a, b, c, d, e and 7 more". */
+const char *fold_subject(const struct finder *f, const struct fold *fold);
+/* Get the command that explains the first group. */
+const char *fold_ask_why(const struct finder *f, const struct fold *fold);
+/* Put the names of several groups before `text`, which speaks of the oldest. */
+const char *fold_with_names(const struct finder *f, const struct fold *fold, const char *text);
+
 struct group_rule {
     enum attention_kind kind;
     enum { BY_OWNER, BY_CAUSE } folds;
@@ -65,12 +73,13 @@ struct group_rule {
     void (*describe)(const struct finder *f, const struct fold *fold, struct attention_item *item);
 };
 
-extern const struct group_rule attention_group_rules[]; /* attention_group.c */
-extern const unsigned attention_group_rule_count;
-
-/* The rule for ATTENTION_GROUP_LATE: attention_late.c. */
-bool attention_is_late(const struct finder *f, struct finding *found);
-void attention_describe_late(const struct finder *f, const struct fold *fold,
-                             struct attention_item *item);
+/* attention_group.c */
+extern const struct group_rule attention_obstacle_rule, attention_ending_rule,
+    attention_unfenced_rule, attention_offline_rule, attention_incomplete_rule,
+    attention_queued_rule;
+/* attention_failure.c */
+extern const struct group_rule attention_failed_rule, attention_failing_rule,
+    attention_no_failover_rule;
+extern const struct group_rule attention_late_rule; /* attention_late.c */
 
 #endif
