@@ -111,12 +111,14 @@ tests:
       - {series: 'holdfast_attention_items{job="holdfast",instance="b",kind="node-aio",severity="warning"}', values: 1x9}
       - {series: 'holdfast_attention_items{job="holdfast",instance="a",kind="node-paused",severity="notice"}', values: 1x9}
       - {series: 'holdfast_attention_items{job="holdfast",instance="a",kind="node-down",severity="warning"}', values: 1x9}
+      - {series: 'holdfast_attention_items{job="holdfast",instance="a",kind="maintenance-overdue",severity="warning"}', values: 1x9}
     promql_expr_test:
       - {eval_time: 4m, expr: *firing}
       - eval_time: 5m
         expr: *firing
         exp_samples:
           - {value: 1, labels: '{alertname="HoldfastNeedsCare",job="holdfast",kind="fencing-blocks",severity="critical"}'}
+          - {value: 1, labels: '{alertname="HoldfastNeedsCare",job="holdfast",kind="maintenance-overdue",severity="warning"}'}
           - {value: 1, labels: '{alertname="HoldfastNeedsCare",job="holdfast",kind="node-aio",severity="warning"}'}
 
   - name: full disks, a dead daemon and an endless operation

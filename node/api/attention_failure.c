@@ -21,8 +21,7 @@ static bool is_failed(const struct finder *f, struct finding *found)
     const struct group *g = found->group;
     const struct resource *r = g->state == GROUP_FAILED ? view_failed_resource(g) : NULL;
 
-    (void)f;
-    if (r == NULL)
+    if (r == NULL || standing_is_overdue(g, f->facts->now_ms))
         return false;
     found->cause = r->maintenance ? CAUSE_FAILED : r->verdict.cause;
     if (standing_has_failed_as_planned(g))
@@ -76,13 +75,46 @@ static void describe_failed(const struct finder *f, const struct fold *fold,
         item->title = fold_is_one(fold) ? arena_printf(f->a, "%s is down in maintenance", g->name)
                                         : arena_printf(f->a, "%u groups are down in maintenance",
                                                        fold->names.count);
-        item->does = "recovers it when the maintenance ends";
+        item->does =
+            arena_printf(f->a,
+                         "recovers it when the maintenance ends, and warns once it has been "
+                         "down for %s",
+                         text_duration(f->a, STANDING_OVERDUE_MS));
     }
     item->advice = fold_ask_why(f, fold);
 }
 
 const struct group_rule attention_failed_rule = {ATTENTION_GROUP_FAILED, BY_CAUSE, true, is_failed,
                                                  describe_failed};
+
+/* This is a kind of its own, since an alert is told only when its key appears. */
+static bool is_overdue(const struct finder *f, struct finding *found)
+{
+    found->cause = CAUSE_IN_MAINTENANCE;
+    found->since_ms = found->group->since_ms;
+    return standing_is_overdue(found->group, f->facts->now_ms);
+}
+
+static void describe_overdue(const struct finder *f, const struct fold *fold,
+                             struct attention_item *item)
+{
+    const struct group *g = fold->oldest.group;
+    const struct resource *r = view_failed_resource(g);
+    const char *time = attention_time_since(f, item->since_ms);
+
+    item->text =
+        arena_printf(f->a, "%s %s been down in maintenance for %s%s", fold_subject(f, fold),
+                     fold_is_one(fold) ? "has" : "have", fold_is_one(fold) ? "" : "up to ", time);
+    item->does = "starts nothing before the maintenance ends";
+    item->advice = arena_printf(f->a,
+                                "if the work is done, `holdfast resource maintenance %s off`; if "
+                                "it goes on, `holdfast group offline %s` ends this warning",
+                                r->name, g->name);
+    item->resource = fold_is_one(fold) ? r->name : NULL;
+}
+
+const struct group_rule attention_overdue_rule = {ATTENTION_MAINTENANCE_OVERDUE, BY_CAUSE, true,
+                                                  is_overdue, describe_overdue};
 
 /* Return whether `g` is Failed, and nothing starts it before `until_ms`. */
 static bool is_given_up(const struct finder *f, const struct group *g, uint64_t until_ms)

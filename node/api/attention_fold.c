@@ -14,7 +14,7 @@ static const struct group_rule *const rules[] = {
     &attention_obstacle_rule, &attention_ending_rule,     &attention_unfenced_rule,
     &attention_failed_rule,   &attention_offline_rule,    &attention_late_rule,
     &attention_failing_rule,  &attention_incomplete_rule, &attention_no_failover_rule,
-    &attention_queued_rule,
+    &attention_queued_rule,   &attention_overdue_rule,
 };
 enum { RULE_COUNT = sizeof rules / sizeof rules[0] };
 
@@ -124,11 +124,41 @@ static void add_items(const struct finder *f, const struct group_rule *rule, con
     }
 }
 
-static void add_maintenance(const struct finder *f, const struct attention_names *names)
+/* The resources that are in maintenance. */
+struct tended {
+    struct attention_names names;
+    uint64_t since_ms; /* The earliest beginning; 0: one of them is not known. */
+};
+
+/* Get when the maintenance of `r` began; 0: that event is not kept any more. */
+static uint64_t maintenance_since_ms(const struct cluster *c, const struct resource *r)
 {
+    for (unsigned i = cluster_event_count(c); i-- > 0;) {
+        const struct event *e = cluster_event(c, i);
+
+        if (e->cause == CAUSE_MAINTENANCE_BEGUN && e->id == r->id)
+            return e->stamp_ms;
+    }
+    return 0;
+}
+
+static void tended_add(struct tended *t, const struct cluster *c, const struct resource *r)
+{
+    bool is_first = t->names.count == 0;
+    uint64_t since_ms = is_first || t->since_ms != 0 ? maintenance_since_ms(c, r) : 0;
+
+    if (is_first || since_ms < t->since_ms)
+        t->since_ms = since_ms;
+    attention_names_add(&t->names, r->name);
+}
+
+static void add_maintenance(const struct finder *f, const struct tended *tended)
+{
+    const struct attention_names *names = &tended->names;
     struct attention_item *item = attention_add(f, ATTENTION_MAINTENANCE, NULL);
 
     item->names = *names;
+    item->since_ms = tended->since_ms;
     item->text = arena_printf(f->a, "in maintenance, failures are not acted upon: %s",
                               attention_names_text(f, names));
     item->detail =
@@ -155,19 +185,19 @@ static void tally_group(const struct finder *f, const struct group *g, struct ta
 void attention_of_groups(const struct finder *f)
 {
     struct tally *tallies = arena_alloc(f->a, RULE_COUNT * sizeof *tallies);
-    struct attention_names in_maintenance = {0};
+    struct tended in_maintenance = {0};
     const struct group *g = NULL;
 
     while ((g = cluster_next_group(f->facts->cluster, g)) != NULL) {
         tally_group(f, g, tallies);
         for (unsigned i = 0; i < g->resource_count; i++)
             if (g->resources[i]->maintenance)
-                attention_names_add(&in_maintenance, g->resources[i]->name);
+                tended_add(&in_maintenance, f->facts->cluster, g->resources[i]);
     }
     for (unsigned i = 0; i < RULE_COUNT; i++) {
         add_items(f, rules[i], &tallies[i]);
         free(tallies[i].folds);
     }
-    if (in_maintenance.count > 0)
+    if (in_maintenance.names.count > 0)
         add_maintenance(f, &in_maintenance);
 }

@@ -24,6 +24,8 @@ static const struct {
     [ATTENTION_GROUP_LATE] = {"@ is still changing", "@ are still changing"},
     [ATTENTION_GROUP_FAILING] = {"@ keeps failing", "@ keep failing"},
     [ATTENTION_GROUP_INCOMPLETE] = {"@ runs only in part", "@ run only in part"},
+    [ATTENTION_MAINTENANCE_OVERDUE] = {"@ is still down in maintenance",
+                                       "@ are still down in maintenance"},
     [ATTENTION_REFUSED_BY] = {"@ does not accept this node", NULL},
     [ATTENTION_NODE_DOWN] = {"@ is down", NULL},
     [ATTENTION_NODE_VACANT] = {"@ has to join anew", NULL},
@@ -155,6 +157,16 @@ static void offer_termination(const struct finder *f, struct attention_item *ite
     action->destructive = true;
 }
 
+static void offer_end_of_maintenance(const struct finder *f, struct attention_item *item,
+                                     const char *resource)
+{
+    const char *label = item->names.count == 1
+                            ? "End the maintenance"
+                            : arena_printf(f->a, "End the maintenance of %s", resource);
+
+    offer(item, label, "resource.maintenance", resource)->option = "on";
+}
+
 static void offer_for_group(const struct finder *f, struct attention_item *item,
                             const struct group *g)
 {
@@ -166,6 +178,8 @@ static void offer_for_group(const struct finder *f, struct attention_item *item,
               g->name);
     else if (item->kind == ATTENTION_GROUP_LATE && item->resource != NULL)
         offer_termination(f, item);
+    else if (item->kind == ATTENTION_MAINTENANCE_OVERDUE)
+        offer_end_of_maintenance(f, item, view_failed_resource(g)->name);
     else if (!start_helps(f, g))
         return;
     else if (item->kind == ATTENTION_GROUP_FAILED)
@@ -188,11 +202,7 @@ static void offer_for(const struct finder *f, struct attention_item *item, const
     } else if (object == OBJECT_NODE && cluster_node_by_name(c, name) != NULL) {
         offer_for_node(f, item, cluster_node_by_name(c, name));
     } else if (item->kind == ATTENTION_MAINTENANCE) {
-        const char *label = item->names.count == 1
-                                ? "End the maintenance"
-                                : arena_printf(f->a, "End the maintenance of %s", name);
-
-        offer(item, label, "resource.maintenance", name)->option = "on";
+        offer_end_of_maintenance(f, item, name);
     }
 }
 

@@ -71,6 +71,12 @@ bool standing_has_failed_as_planned(const struct group *g)
     return g->state == GROUP_FAILED;
 }
 
+bool standing_is_overdue(const struct group *g, uint64_t now_ms)
+{
+    return g->state == GROUP_FAILED && now_ms >= g->since_ms + STANDING_OVERDUE_MS &&
+           standing_has_failed_as_planned(g);
+}
+
 struct standing standing_of_group(const struct view *v, const struct group *g, bool quorum,
                                   struct arena *a)
 {

@@ -6,7 +6,7 @@
 #include "node/api/views.h"
 #include "node/stories/sign.h"
 
-enum { STANDING_LATE_MS = 2 * 60 * 1000 };
+enum { STANDING_LATE_MS = 2 * 60 * 1000, STANDING_OVERDUE_MS = 4 * 3600 * 1000 };
 
 struct standing {
     enum sign sign;
@@ -23,6 +23,8 @@ enum sign standing_sign_when_late(const struct group *g);
 enum sign standing_of_resource(const struct resource *r, bool quorum);
 /* Return whether `g` is Failed only by resources in maintenance: somebody works on them. */
 bool standing_has_failed_as_planned(const struct group *g);
+/* Return whether `g` has been so for STANDING_OVERDUE_MS: the maintenance may be forgotten. */
+bool standing_is_overdue(const struct group *g, uint64_t now_ms);
 /* Get the first resource of `g` that is not as wanted; NULL: all are. */
 const struct resource *standing_culprit(const struct group *g);
 /* Return whether `n` is off for maintenance: it was paused, and then stopped in order. */

@@ -153,6 +153,8 @@ static void gather_tiles(struct overview *o)
 
         if (standing.sign == SIGN_BUSY && standing_is_late(g, o->facts.now_ms))
             standing.sign = standing_sign_when_late(g);
+        if (standing.sign == SIGN_OFF && standing_is_overdue(g, o->facts.now_ms))
+            standing.sign = SIGN_WARNING;
         if (standing.sign == SIGN_OK && streak_of_group(&streaks, g, o->facts.now_ms, &streak)) {
             standing = (struct standing){SIGN_WARNING, "keeps failing"};
             o->failing++;

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "net/msgpack.h"
 #include "node/api/standing.h"
 #include "node/api/streaks.h"
 #include "tests/node/attention_stage.h"
@@ -365,9 +366,45 @@ Test(attention_group, resources_in_maintenance_are_one_item)
     care_apply(&t, &begin);
     cr_expect_str_eq(care_expect(&t, "maintenance", "not acted upon: db")->advice,
                      "`holdfast resource maintenance db off`");
+    t.facts.now_ms += 1000;
     care_group(&t, begin.name = "web", NULL, 0);
     care_apply(&t, &begin);
-    care_expect(&t, "maintenance", "not acted upon: db, web");
+    cr_expect_eq(care_expect(&t, "maintenance", "not acted upon: db, web")->since_ms,
+                 t.facts.now_ms - 1000);
+}
+
+/* Return whether the overview has `text` as one of its strings. */
+static bool overview_says(const char *text)
+{
+    struct bytes answer = BYTES_INIT;
+    struct msgpack_sink m;
+
+    msgpack_sink_init(&m, &answer);
+    view_overview(&(struct view){.cluster = t.cluster}, t.facts.now_ms, &m.sink);
+    bool says = memmem(answer.data, answer.len, text, strlen(text)) != NULL;
+    bytes_release(&answer);
+    return says;
+}
+
+Test(attention_group, a_group_that_stays_down_in_maintenance_becomes_a_warning)
+{
+    care_group(&t, "db", NULL, 0);
+    care_apply(&t, &(struct command){
+                       .kind = COMMAND_RESOURCE_MAINTENANCE, .name = "db", .maintenance.on = 1});
+    t.facts.now_ms += STANDING_OVERDUE_MS; /* The time in which it ran does not count. */
+    care_report(&t, "db", REPORT_FAILED, NULL);
+    t.facts.now_ms += STANDING_OVERDUE_MS - 1;
+    cr_expect_eq(care_find(&t, key_of("group-failed", "db"))->severity, SEVERITY_NOTICE);
+    cr_expect(overview_says("All is well"));
+    t.facts.now_ms++;
+    cr_expect_null(care_find(&t, key_of("group-failed", "db")));
+    const struct attention_item *item = care_expect(
+        &t, key_of("maintenance-overdue", "db"), "group db has been down in maintenance for 4 h");
+    cr_expect_eq(item->severity, SEVERITY_WARNING);
+    cr_expect_str_eq(item->actions[0].label, "End the maintenance");
+    cr_expect(overview_says("1 group is not as wanted"));
+    order(COMMAND_GROUP_OFFLINE, "db");
+    care_expect_keys(&t, "");
 }
 
 Test(attention_group, as_many_failed_groups_as_there_can_be_take_little_room)

@@ -101,7 +101,8 @@ function body(answer) {
             !old && lasting(group.since_ms),
             group.persistent && `; wanted ${group.persistent}`, '.'),
         !old && itemNotes(shown(),
-            item => ['group-failing', 'group-late'].includes(item.kind ?? ''),
+            item => ['group-failing', 'group-late', 'maintenance-overdue']
+            .includes(item.kind ?? ''),
             group.name),
         !old && [resources.map(failureView), nextView(group)],
         !explained && because(`It is ${stateText(state)}`, group.why),
