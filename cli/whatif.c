@@ -118,6 +118,17 @@ static void show_outcome(const struct cli *cli, struct arena *a, const struct va
     table_release(&t);
 }
 
+static void tell_maintenance(const struct cli *cli, struct arena *a, const struct value *answer)
+{
+    const struct value *groups = value_get_array(answer, "groups");
+
+    for (uint32_t i = 0; groups != NULL && i < groups->len; i++)
+        if (value_is_true(&groups->items[i], "ends_maintenance"))
+            fprintf(cli->io->out,
+                    "! the maintenance in group %s would end, also if somebody still works there\n",
+                    text_field(a, &groups->items[i], "name"));
+}
+
 /* If the majority would be lost, print the consequences and return true. The rehearsed changes
  * would not happen, since nothing is decided without a majority. */
 static bool tell_standstill(const struct cli *cli, const struct value *answer)
@@ -199,6 +210,7 @@ static int rehearse(struct cli *cli, struct steps *steps, int status)
         fputs("nothing would change\n", cli->io->out);
     show_changes(cli, a, changes);
     show_outcome(cli, a, answer);
+    tell_maintenance(cli, a, answer);
     show_end(cli, a, answer);
     return CLI_DONE;
 }

@@ -47,6 +47,9 @@ void group_traces_note(const struct group_traces *t, const struct cluster *c, co
         trace = group_traces_find(t, e->id);
     else if (e->object == OBJECT_RESOURCE && (r = cluster_resource(c, e->id)) != NULL)
         trace = group_traces_find(t, r->group->id);
+    if (trace != NULL && e->cause == CAUSE_MAINTENANCE_ENDED &&
+        e->command != COMMAND_RESOURCE_MAINTENANCE)
+        trace->ends_maintenance = true;
     for (size_t i = 0; trace != NULL && i < sizeof parts / sizeof parts[0]; i++)
         trace->changes = ((trace->changes >> 1 ^ parts[i]) * UINT64_C(0x100000001b3)) << 1 | 1;
 }

@@ -11,6 +11,7 @@ struct group_trace {
     enum group_state state; /* Before the rehearsal. */
     uint64_t changes;       /* Of the group and its resources; 0: none. */
     uint64_t changes_alone; /* The changes that come without any step. */
+    bool ends_maintenance;  /* A resource leaves its maintenance, and was not told to. */
 };
 
 struct group_traces {
@@ -23,7 +24,7 @@ void group_traces_init(struct group_traces *t, const struct cluster *c);
 void group_traces_release(struct group_traces *t);
 /* Get the trace of group `id`; NULL: the rehearsal has created it. */
 struct group_trace *group_traces_find(const struct group_traces *t, uint64_t id);
-/* Add the change `e`, which has just been made in `c`, to `changes`. */
+/* Add the change `e`, which has just been made in `c`, to its trace. */
 void group_traces_note(const struct group_traces *t, const struct cluster *c,
                        const struct event *e);
 

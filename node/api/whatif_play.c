@@ -99,7 +99,7 @@ static void write_group(const struct whatif *w, const struct group *g, const str
     const struct node *is = w->quorum ? cluster_node(c, g->owner) : NULL;
     struct arena a = {0};
 
-    sink_map(s, 11);
+    sink_map(s, 12);
     sink_kv_str(s, "name", g->name);
     sink_kv_str(s, "owner_before", was != NULL ? was->name : NULL);
     sink_kv_str(s, "state_before", b != NULL ? group_state_name(b->state) : NULL);
@@ -111,6 +111,7 @@ static void write_group(const struct whatif *w, const struct group *g, const str
     sink_kv_str(s, "wait", w->quorum && g->operation.queued ? cause_name(g->operation.wait) : NULL);
     sink_kv_str(s, "stays", w->quorum ? staying_after_drain(c, g, &a) : NULL);
     sink_kv_bool(s, "anyway", w->quorum && b != NULL && b->changes == b->changes_alone);
+    sink_kv_bool(s, "ends_maintenance", b != NULL && b->ends_maintenance);
     arena_release(&a);
 }
 
@@ -239,6 +240,7 @@ static void play_alone(struct whatif *w, struct cluster *copy)
     for (struct group_trace *t = w->traces.all; t < w->traces.all + w->traces.count; t++) {
         t->changes_alone = t->changes;
         t->changes = 0;
+        t->ends_maintenance = false;
     }
 }
 

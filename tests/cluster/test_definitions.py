@@ -400,6 +400,21 @@ def test_what_happens_anyway_is_no_effect_of_a_step(site):
     site.run("group", "offline", "due", "--wait")
 
 
+def test_a_rehearsal_tells_that_a_maintenance_would_end(site):
+    site.apply('group.tended = {state = "online", resource.tended.type = "dummy"}')
+    owner, warning = site.client.group("tended")["owner"], "! the maintenance in group tended"
+    assert warning not in site.run("what-if", "pause", owner, "--drain")
+    site.run("resource", "maintenance", "tended", "on")
+    site.run("resource", "fail", "tended")
+    site.client.wait_group("tended", "Failed")
+    assert warning in site.run("what-if", "pause", owner, "--drain")
+    assert warning in site.run("what-if", "move", "tended")
+    told_to = [{"method": "resource.maintenance", "name": "tended", "on": False}]
+    assert not any(g["ends_maintenance"]
+                   for g in site.client.ask("whatif.run", steps=told_to)["groups"])
+    site.run("group", "offline", "tended", "--wait")
+
+
 def refusal_after_asking(site, path, meanwhile):
     """Runs the commands `meanwhile` while `apply` waits for its answer."""
     ours, theirs = os.openpty()

@@ -2,7 +2,7 @@
 // words, its options, and the command that does the same.
 import { path } from './api.js';
 import { commandLine } from './parts.js';
-import { hasRole, isLive, state } from './state.js';
+import { hasRole, isLive } from './state.js';
 
 /**
  * @typedef {{flag: number, text: string, words: string[], dangerous?: boolean}} Option
@@ -16,10 +16,6 @@ import { hasRole, isLive, state } from './state.js';
  * @property {(params: Params) => string} [means] What the rehearsal does not show.
  * @property {boolean} [dangerous] It cannot be taken back.
  */
-
-/** @type {(node: string) => boolean} */
-const tendsResource = node => !!state.overview?.nodes?.find(({ name }) => name === node)?.groups
-    ?.some(group => group.resources?.some(resource => resource.maintenance));
 
 /** @type {Option} */
 const IGNORE_LOCKED = {
@@ -94,9 +90,7 @@ const ACTIONS = {
         role: 'operate',
         says: p => p.drain ? `Drain ${p.name} for maintenance` : `Pause ${p.name}`,
         words: p => p.drain ? ['--drain'] : [],
-        means: p => `${p.name} takes no groups until somebody resumes it. It keeps its vote.` +
-            (p.drain && tendsResource(p.name) ? ' A resource in maintenance is started on ' +
-                'its next node, and its maintenance ends.' : ''),
+        means: p => `${p.name} takes no groups until somebody resumes it. It keeps its vote.`,
         options: [{
             flag: 1,
             text: 'Keep a group here if it is locked, or fails on the next node. Otherwise it ' +

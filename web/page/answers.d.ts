@@ -232,4 +232,5 @@ interface RehearsedGroup {
     wait?: string;
     stays?: string;
     anyway?: boolean;
+    ends_maintenance?: boolean;
 }

@@ -132,13 +132,25 @@ function groupTable(forecast, drained) {
     ]);
 }
 
+/** @type {(groups: RehearsedGroup[]) => string} */
+const firstAndMore = groups =>
+    groups[0].name + (groups.length > 1 ? ` and ${groups.length - 1} more` : '');
+
+/** @type {(groups: RehearsedGroup[]) => View} */
+function maintenanceWarning(groups) {
+    const tended = groups.filter(group => group.ends_maintenance);
+
+    return tended.length > 0 && note('warning',
+        h('strong', {}, `This ends the maintenance in ${firstAndMore(tended)}. `),
+        'Holdfast then stops and starts the resources as usual, also if somebody works on them.');
+}
+
 /** @type {(groups: RehearsedGroup[], drained: string) => View} */
 function stuckWarning(groups, drained) {
     const stuck = groups.filter(group => isStuck(group, drained));
 
     return stuck.length > 0 && note('warning', h('strong', {}, 'The drain would fail: '),
-        stuck[0].name, stuck.length > 1 && ` and ${stuck.length - 1} more`,
-        ` would stay on ${drained}.`);
+        `${firstAndMore(stuck)} would stay on ${drained}.`);
 }
 
 /**
@@ -160,6 +172,7 @@ export function forecastView(forecast, drained) {
     }
     return [
         drained && stuckWarning(groups, drained),
+        maintenanceWarning(groups),
         h('h3', {}, 'This would happen'),
         queued && note('busy', `It would wait for its turn. ${ended(queued.detail)}`),
         groupTable(forecast, drained),

@@ -139,7 +139,7 @@ const struct schema schemas[] = {
      "code:int name,message,detail:text ~warning:text"},
     {"Effect", "What would become of a group.",
      "name,state,persistent,cause:text owner,owner_before,state_before,wait,stays:text? "
-     "may_still_run:bool ~anyway:bool"},
+     "may_still_run:bool ~anyway,ends_maintenance:bool"},
     {"RehearsedEvent", "An event that would happen.", "after_ms:int " EVENT_FIELDS},
     {"Rehearsal", "What would happen. Nothing was changed. Without `quorum`, all groups end.",
      "index,began_ms,horizon_ms,after_ms,dropped:int next_ms:int? quorum:bool ~outdated:bool "
