@@ -12,9 +12,9 @@
 #include "base/log.h"
 #include "base/memory.h"
 #include "definition/tree.h"
-#include "net/msgpack.h"
 #include "web/alerts/ledger.h"
 #include "web/alerts/look.h"
+#include "web/alerts/own_ledger.h"
 #include "web/alerts/programs.h"
 #include "web/alerts/schedule.h"
 #include "web/changes.h"
@@ -36,12 +36,10 @@ struct alerts {
     /* The rest is the thread's. */
     struct schedule schedule;
     struct look_memory memory;
-    /* Alerts told by this node alone, as the ledger could not be written: a map from key to
-     * message, in MessagePack. */
-    struct bytes own_told;
-    /* Files that keep `own_told` and `memory.is_drained` over a restart: an outage or a maintenance
-     * often includes one. The second file is empty, and exists while the node is drained. */
-    char *told_path, *drained_path;
+    struct own_ledger own;
+    /* An empty file that keeps `memory.is_drained` over a restart: a maintenance often includes
+     * one. It exists while the node is drained. */
+    char *drained_path;
     bool has_drained_file;
     uint64_t turn_number, turn_since_ms; /* The last turn that was read, and when first. */
     uint64_t daemon_losses;
@@ -80,11 +78,10 @@ static void told_add(struct round *r, const struct value *map)
 static void read_told(struct round *r)
 {
     struct alerts *a = r->alerts;
-    const struct value *own;
     struct value shared = TREE_MAP;
     uint32_t code = ERROR_NOT_READY;
 
-    r->told = r->own_told = TREE_MAP;
+    r->told = TREE_MAP;
     if (r->look.is_whole)
         code = ledger_read(a->web->link, &r->arena, &r->turn, &shared);
     r->has_ledger = code == 0;
@@ -101,53 +98,10 @@ static void read_told(struct round *r)
         look_take(a->web, &a->memory, &r->arena, &r->look);
     else if (error_is_transient(code))
         look_narrow(&r->look, &r->arena);
-    if (a->own_told.len > 0 &&
-        msgpack_read(a->own_told.data, a->own_told.len, &r->arena, &own) == 0 &&
-        own->type == VALUE_MAP)
-        r->own_told = *own;
+    r->own_told = own_ledger_read(&a->own, &r->arena);
     /* Of a key that both have, the own entry counts: tell() changes only that one. */
     told_add(r, &r->own_told);
     told_add(r, &shared);
-}
-
-/* Keep `message` under `key`, or forget the key if it is NULL. */
-static void own_told_set(struct round *r, const char *key, const struct value *message)
-{
-    struct value kept = TREE_MAP;
-    struct msgpack_sink m;
-
-    for (uint32_t i = 0; i < r->own_told.len; i++)
-        if (!value_is_str(&r->own_told.pairs[i].key, key))
-            tree_put(&r->arena, &kept, r->own_told.pairs[i].key.str, r->own_told.pairs[i].value);
-    if (message != NULL)
-        tree_put(&r->arena, &kept, key, *message);
-    bytes_clear(&r->alerts->own_told);
-    msgpack_sink_init(&m, &r->alerts->own_told);
-    sink_value(&m.sink, &kept);
-    file_replace(r->alerts->told_path, &r->alerts->own_told);
-}
-
-static bool share_an_object(const struct value *a, const struct value *b)
-{
-    const struct value names = tree_array_at(a, "names"), others = tree_array_at(b, "names");
-
-    for (uint32_t i = 0; i < names.len; i++)
-        if (names.items[i].type == VALUE_STR && value_has_str(&others, names.items[i].str))
-            return strcmp(tree_text_at(a, "object"), tree_text_at(b, "object")) == 0;
-    return false;
-}
-
-/* Return whether an object of `told` is in a critical item. The last word about a service that has
- * gone from bad to worse must not be "over". */
-static bool has_become_critical(const struct round *r, const struct value *told)
-{
-    for (uint32_t i = 0; i < r->look.items.len; i++) {
-        const struct value *item = &r->look.items.items[i];
-
-        if (value_is_str(value_get(item, "severity"), "critical") && share_an_object(item, told))
-            return true;
-    }
-    return false;
 }
 
 /* An item that only other nodes may be able to see is ended by the node that told it, or for one
@@ -158,7 +112,7 @@ static bool may_end(const char *key, bool has_seen, void *data)
     const struct value *told = value_get(&r->told, key);
     const char *teller = tree_text_at(told, "node");
 
-    if (!look_can_miss(&r->look, key) || (told != NULL && has_become_critical(r, told)))
+    if (!look_can_miss(&r->look, key) || (told != NULL && look_has_worse(&r->look, told)))
         return false;
     return has_seen || told == NULL || strcmp(teller, r->look.teller.node) == 0 ||
            look_is_common(r->alerts->web, told) || look_node_is_gone(r->alerts->web, teller);
@@ -253,7 +207,7 @@ static bool tell(struct round *r, const struct due *due)
         }
         /* The disks or the registry are full. That must be told, if need be by each node. */
     }
-    own_told_set(r, due->key, deliver(r, due, &message, &room));
+    own_ledger_write(&r->alerts->own, due->key, deliver(r, due, &message, &room));
     return true;
 }
 
@@ -343,9 +297,8 @@ struct alerts *alerts_new(const struct web *web)
 
     a->web = web;
     a->schedule.delay_ms = web->config->alert_delay_ms;
-    a->told_path = xasprintf("%s/alerts", web->config->data);
     a->drained_path = xasprintf("%s/drained", web->config->data);
-    file_append_to(a->told_path, &a->own_told);
+    own_ledger_init(&a->own, web->config->data);
     a->memory.is_drained = a->has_drained_file = access(a->drained_path, F_OK) == 0;
     sem_init(&a->wake, 0, 0);
     if (pthread_create(&a->thread, NULL, work, a) != 0)
@@ -361,8 +314,7 @@ void alerts_free(struct alerts *a)
     sem_destroy(&a->wake);
     schedule_release(&a->schedule);
     look_memory_release(&a->memory);
-    bytes_release(&a->own_told);
-    free(a->told_path);
+    own_ledger_release(&a->own);
     free(a->drained_path);
     free(a->complaint);
     free(a);

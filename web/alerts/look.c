@@ -150,6 +150,27 @@ bool look_can_miss(const struct look *l, const char *key)
     return look_is_own(key) ? l->has_quorum : l->is_whole;
 }
 
+static bool share_an_object(const struct value *a, const struct value *b)
+{
+    const struct value names = tree_array_at(a, "names"), others = tree_array_at(b, "names");
+
+    for (uint32_t i = 0; i < names.len; i++)
+        if (names.items[i].type == VALUE_STR && value_has_str(&others, names.items[i].str))
+            return strcmp(tree_text_at(a, "object"), tree_text_at(b, "object")) == 0;
+    return false;
+}
+
+bool look_has_worse(const struct look *l, const struct value *told)
+{
+    for (uint32_t i = 0; i < l->items.len; i++) {
+        const struct value *item = &l->items.items[i];
+
+        if (value_is_str(value_get(item, "severity"), "critical") && share_an_object(item, told))
+            return true;
+    }
+    return false;
+}
+
 bool look_is_common(const struct web *web, const struct value *item)
 {
     /* The kinds that follow from the state alone, of which all nodes have equal copies. */
