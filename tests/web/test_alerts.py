@@ -221,6 +221,27 @@ def test_planned_maintenance_is_one_warning_and_no_lost_daemon(cluster, box):
     assert not box.told(kind="daemon-gone", node="n2") and not box.told(kind="node-down")
 
 
+@pytest.mark.skipif(not os.environ.get("HOLDFAST_TEST_LONG"), reason="long: make test-web")
+def test_a_drain_that_has_failed_is_not_over_because_its_node_dies(box):
+    box.program("note", box.note)
+    with Cluster() as cluster, box.web(cluster, "n1"):
+        cluster.cli("n1", "group", "create", "bound")
+        cluster.cli("n1", "resource", "create", "bound/bound", "--type", "dummy")
+        cluster.cli("n1", "resource", "owners", "bound", "set", "n2")
+        cluster.cli("n1", "group", "online", "bound", "--wait")
+        cluster.cli("n1", "node", "pause", "n2", "--drain", "--wait", check=False)
+        box.wait(kind="drain-failed")
+        cluster.script("kill", "n2")
+        box.wait(kind="node-down")
+        assert not care(cluster, "drain-failed")
+        with failed(cluster, "later"):  # Its end is due after that of the drain would be.
+            box.wait(names=["later"])
+        box.wait(names=["later"], state="ends")
+        assert not box.told(kind="drain-failed", state="ends")
+        cluster.script("start", "n2")
+        box.wait(kind="drain-failed", state="ends")
+
+
 def test_without_a_majority_each_node_tells_for_itself_and_nothing_seems_over(box):
     box.program("note", box.note)
     with WebCluster(lease_ms=None) as cluster, tellers(box, cluster, ("n1", "n2")) as webs:

@@ -160,12 +160,21 @@ static bool share_an_object(const struct value *a, const struct value *b)
     return false;
 }
 
+/* Return whether the end of another item about the same object would be misread. */
+static bool is_grave(const struct value *item)
+{
+    const struct value *kind = value_get(item, "kind");
+
+    return value_is_str(value_get(item, "severity"), "critical") ||
+           value_is_str(kind, "node-down") || value_is_str(kind, "maintenance-overdue");
+}
+
 bool look_has_worse(const struct look *l, const struct value *told)
 {
     for (uint32_t i = 0; i < l->items.len; i++) {
         const struct value *item = &l->items.items[i];
 
-        if (value_is_str(value_get(item, "severity"), "critical") && share_an_object(item, told))
+        if (is_grave(item) && share_an_object(item, told))
             return true;
     }
     return false;

@@ -31,8 +31,9 @@ void look_narrow(struct look *l, struct arena *a);
 bool look_is_own(const char *key);
 /* Return whether the look would have the item `key` if that were there. */
 bool look_can_miss(const struct look *l, const char *key);
-/* Return whether an object of the alert `told` is in a critical item. The last word about a service
- * that has gone from bad to worse must not be "over". */
+/* Return whether an object of the alert `told` is in a critical item, is a node that is down, or
+ * is overdue in maintenance. The last word about what has gone from bad to worse must not be
+ * "over". */
 bool look_has_worse(const struct look *l, const struct value *told);
 /* Return whether a whole look of this node would have `item` if another node's has it. */
 bool look_is_common(const struct web *web, const struct value *item);
