@@ -8,6 +8,7 @@ tests:
       - {series: 'holdfast_group_as_wanted{job="holdfast",instance="a",group="db"}', values: 1 0x6 stale}
       - {series: 'holdfast_group_as_wanted{job="holdfast",instance="b",group="db"}', values: 1 0x20}
       - {series: 'holdfast_group_as_wanted{job="holdfast",instance="b",group="web"}', values: 1 0 0 1x20}
+      - {series: 'holdfast_group_as_wanted{job="holdfast",instance="b",group="it''s a&b"}', values: 1 0x20}
     alert_rule_test:
       - {eval_time: 1m, alertname: HoldfastGroupNotAsWanted}
       - eval_time: 2m15s
@@ -15,6 +16,10 @@ tests:
         exp_alerts:
           - exp_labels: {job: holdfast, group: db, severity: critical}
             exp_annotations: {summary: Group db does not run as it should, action: holdfast why db}
+          - exp_labels: {job: holdfast, group: it's a&b, severity: critical}
+            exp_annotations:
+              summary: Group it's a&b does not run as it should
+              action: holdfast why 'it'\''s a&b'
 
   - name: a node that is cut off is no lost majority, and clusters are told apart
     interval: 15s
@@ -82,6 +87,7 @@ tests:
     input_series:
       - {series: 'holdfast_group_failovers_total{job="holdfast",instance="a",group="db"}', values: 0x59 1x9 2x9 3x70}
       - {series: 'holdfast_group_failovers_total{job="holdfast",instance="b",group="db"}', values: 7x59 8x4 0x4 1x80}
+      - {series: 'holdfast_group_failovers_total{job="holdfast",instance="a",group="deleted"}', values: 0x59 4x9 stale}
     promql_expr_test:
       - {eval_time: 79m, expr: *firing}
       - eval_time: 80m

@@ -68,15 +68,21 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: Group {{ $labels.group }} does not run as it should
-          action: holdfast why {{ $labels.group }}
+          # The action is pasted into a shell, so a name with other than plain characters is quoted.
+          action: &why-group >-
+            holdfast why {{ if match "^[\\w.,:=@/+-]+$" $labels.group }}{{ $labels.group }}{{
+            else }}'{{ reReplaceAll "'" "'\\''" $labels.group }}'{{ end }}
 
       # increase() guesses at the edges of its window, and gives a little more than it has seen.
+      # The window outlasts a group that is deleted, so the series must still be there.
       - alert: HoldfastGroupFlapping
-        expr: max by (job, group) (increase(holdfast_group_failovers_total[1h])) > 2.5
+        expr: >-
+          max by (job, group) (increase(holdfast_group_failovers_total[1h])) > 2.5
+          and on (job, group) holdfast_group_failovers_total
         labels: {severity: warning}
         annotations:
           summary: Group {{ $labels.group }} has failed over three times or more within an hour
-          action: holdfast why {{ $labels.group }}
+          action: *why-group
 
       - alert: HoldfastOperationStuck
         expr: min by (job) (holdfast_operation_oldest_seconds) > 1800

@@ -1,6 +1,7 @@
 /* The rules for groups whose resources fail. attention_fold.c makes items by them. */
 #include "base/duration.h"
 #include "base/error.h"
+#include "base/shell_word.h"
 #include "node/api/attention_private.h"
 #include "node/api/standing.h"
 #include "node/api/views_private.h"
@@ -109,7 +110,7 @@ static void describe_overdue(const struct finder *f, const struct fold *fold,
     item->advice = arena_printf(f->a,
                                 "if the work is done, `holdfast resource maintenance %s off`; if "
                                 "it goes on, `holdfast group offline %s` ends this warning",
-                                r->name, g->name);
+                                shell_word(r->name).text, shell_word(g->name).text);
     item->resource = fold_is_one(fold) ? r->name : NULL;
 }
 
@@ -159,7 +160,7 @@ static void describe_failing(const struct finder *f, const struct fold *fold,
                               "starts it again as its limits allow, and ends this warning "
                               "after %s without a failure",
                               text_duration(f->a, STREAK_QUIET_MS));
-    item->advice = arena_printf(f->a, "read `holdfast resource logs %s`", r->name);
+    item->advice = arena_printf(f->a, "read `holdfast resource logs %s`", shell_word(r->name).text);
     item->resource = fold_is_one(fold) ? r->name : NULL;
 }
 
@@ -193,7 +194,7 @@ static void describe_no_failover(const struct finder *f, const struct fold *fold
     item->advice = arena_printf(f->a,
                                 "%s; once the cause is mended, `holdfast group online %s` gives it "
                                 "all failovers again",
-                                fold_ask_why(f, fold), fold->names.first[0]);
+                                fold_ask_why(f, fold), shell_word(fold->names.first[0]).text);
 }
 
 const struct group_rule attention_no_failover_rule = {ATTENTION_FAILOVERS_USED_UP, BY_OWNER, true,

@@ -7,6 +7,7 @@
 #include <stdlib.h>
 
 #include "base/memory.h"
+#include "base/shell_word.h"
 #include "base/text.h"
 #include "node/api/attention_private.h"
 
@@ -33,7 +34,7 @@ const char *fold_subject(const struct finder *f, const struct fold *fold)
 
 const char *fold_ask_why(const struct finder *f, const struct fold *fold)
 {
-    return arena_printf(f->a, "`holdfast why %s`", fold->names.first[0]);
+    return arena_printf(f->a, "`holdfast why %s`", shell_word(fold->names.first[0]).text);
 }
 
 const char *fold_with_names(const struct finder *f, const struct fold *fold, const char *text)
@@ -164,7 +165,7 @@ static void add_maintenance(const struct finder *f, const struct tended *tended)
     item->detail =
         arena_printf(f->a, "Failures of %s are not acted upon", attention_names_text(f, names));
     item->advice = arena_printf(f->a, "`holdfast resource maintenance %s off`",
-                                names->count == 1 ? names->first[0] : "NAME");
+                                names->count == 1 ? shell_word(names->first[0]).text : "NAME");
 }
 
 static void tally_group(const struct finder *f, const struct group *g, struct tally *tallies)

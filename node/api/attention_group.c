@@ -1,5 +1,6 @@
 /* The rules for groups that wait, or do not run as wanted, without a failure of their own.
  * attention_fold.c makes items by them. */
+#include "base/shell_word.h"
 #include "node/api/attention_private.h"
 #include "node/api/standing.h"
 #include "node/api/views_private.h"
@@ -39,7 +40,7 @@ static void describe_obstacle(const struct finder *f, const struct fold *fold,
     item->advice = arena_printf(f->a,
                                 "read `holdfast resource logs %s` and mend the cause on %s, which "
                                 "keeps trying; if nothing helps, reboot %s",
-                                r->name, owner, owner);
+                                shell_word(r->name).text, owner, owner);
     item->resource = fold_is_one(fold) ? r->name : NULL;
 }
 
@@ -200,7 +201,7 @@ static void describe_incomplete(const struct finder *f, const struct fold *fold,
                        : arena_printf(f->a,
                                       "`holdfast resource online %s`; if it is not to run, "
                                       "`holdfast resource offline %s`",
-                                      r->name, r->name);
+                                      shell_word(r->name).text, shell_word(r->name).text);
 }
 
 const struct group_rule attention_incomplete_rule = {ATTENTION_GROUP_INCOMPLETE, BY_CAUSE, true,

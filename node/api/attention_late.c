@@ -1,5 +1,6 @@
 /* The rule for a group that has been Pending for long. PendingTimeout may be an hour, as a database
  * needs it for its recovery: nobody must have to wait that long to hear that a service is away. */
+#include "base/shell_word.h"
 #include "node/api/attention_private.h"
 #include "node/api/standing.h"
 
@@ -33,7 +34,7 @@ static void describe_late(const struct finder *f, const struct fold *fold,
 
     if (standing_sign_when_late(g) != SIGN_CRITICAL)
         item->severity = SEVERITY_WARNING;
-    item->advice = arena_printf(f->a, "`holdfast why %s`", g->name);
+    item->advice = arena_printf(f->a, "`holdfast why %s`", shell_word(g->name).text);
     if (fold->names.count > 1) {
         item->text = arena_printf(f->a, "groups %s have been Pending for up to %s",
                                   attention_names_text(f, &fold->names), time);
@@ -52,7 +53,7 @@ static void describe_late(const struct finder *f, const struct fold *fold,
     item->advice = arena_printf(f->a,
                                 "read `holdfast resource logs %s`; if it gets nowhere, "
                                 "`holdfast resource offline --force %s` ends it at once",
-                                r->name, r->name);
+                                shell_word(r->name).text, shell_word(r->name).text);
     item->resource = r->name;
 }
 

@@ -69,6 +69,13 @@ Test(attention_group, a_failed_group_says_when_it_is_tried_again)
     cr_expect_eq(item->since_ms, t.facts.now_ms - 2000);
 }
 
+Test(attention_group, advice_quotes_a_name_for_the_shell)
+{
+    care_group(&t, "a&b", "RestartAction", 0);
+    care_report(&t, "a&b", REPORT_FAILED, NULL);
+    cr_expect_str_eq(care_find(&t, key_of("group-failed", "a&b"))->advice, "`holdfast why 'a&b'`");
+}
+
 Test(attention_group, later_failures_are_folded_and_displace_no_item)
 {
     const unsigned count = ATTENTION_OWN_MAX + 7;
