@@ -45,7 +45,7 @@ GROUPMGR  := $(call objects,$(call sources,groupmgr))
 CONSENSUS := $(call objects,$(call sources,consensus))
 # The descriptions of the types are plain data, which every program may link.
 TYPES_DATA := resources/types/types.c resources/types/properties.c resources/types/encoding.c \
-    $(wildcard resources/types/*/type.c) resources/types/address/given.c
+    resources/types/claim.c $(wildcard resources/types/*/type.c) resources/types/address/given.c
 # A type's folder without a driver.c holds a handler that is a part of the monitor.
 HANDLERS  := $(filter-out $(patsubst %driver.c,%,$(wildcard resources/types/*/driver.c)),$(wildcard resources/types/*/))
 HANDLERS  := $(wildcard $(addsuffix *.c,$(HANDLERS)))

@@ -44,6 +44,9 @@ void warnings_of_starts(struct arena *a, struct planned *p, const struct value *
 void warnings_note_stops(struct arena *a, struct planned *p, const struct value *answer);
 /* Sort `stopped`, and add a warning for each whose stop no difference or effect shows. */
 void warnings_of_stops(struct arena *a, struct planned *p);
+/* Add one for each step that gives its resource a disk or address which an earlier step gives to
+ * another group, in another part of the rehearsal. `parts` has the part of each step. */
+void warnings_of_rivals(struct arena *a, struct planned *p, const unsigned parts[]);
 /* Add one for each fence agent that the answering node lacks. */
 bool warnings_of_agents(struct remote *r, struct planned *p);
 /* Add and tell the warning that a step was answered with, unless it was foreseen. */

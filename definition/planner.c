@@ -17,6 +17,7 @@ struct value *planner_step(struct planner *p, enum phase phase, const char *meth
                        .noun = entry_nouns[e->kind],
                        .name = e->name,
                        .group = p->group,
+                       .type = e->type_name,
                        .turn = phase * PHASE_TURNS + p->turns[phase]};
     if (e->kind != ENTRY_CLUSTER)
         tree_put(p->arena, &s->params, "name", tree_text(e->name));

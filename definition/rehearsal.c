@@ -333,6 +333,7 @@ bool planned_rehearse(struct remote *r, struct planned *p, const struct cluster_
         ok = rehearse_part(r, p, &part);
         take_deletions(r, p, &part, &had);
     }
+    warnings_of_rivals(r->arena, p, numbers);
     tree_sort(&p->deferred);
     tree_sort(&p->foreseen);
     warnings_of_stops(r->arena, p);

@@ -1,11 +1,13 @@
 /* The warnings of a plan: those that its steps would be answered with, of starts that cannot
  * succeed, and of stops that the definition does not ask for. Each is told once, before the first
  * step if it can be foreseen. */
+#include <stdlib.h>
 #include <string.h>
 
 #include "base/error.h"
 #include "base/text.h"
 #include "definition/calls.h"
+#include "resources/types/claim.h"
 
 static void add(struct arena *a, struct planned *p, const char *about, const char *text)
 {
@@ -94,6 +96,49 @@ void warnings_of_stops(struct arena *a, struct planned *p)
             !value_is_str(value_get(&effect, "state"), "Offline"))
             add(a, p, planned_object(a, "resource", name),
                 "it runs, and is stopped: it needs one that is to be offline");
+    }
+}
+
+struct claimant {
+    struct claim claim;
+    const struct step *step;
+    unsigned part;
+};
+
+static int by_claim_and_step(const void *a, const void *b)
+{
+    const struct claimant *left = a, *right = b;
+    int order = claim_compare(&left->claim, &right->claim);
+
+    return order != 0 ? order : (left->step > right->step) - (left->step < right->step);
+}
+
+static struct claim claim_of_step(const struct step *step)
+{
+    const struct value *properties = value_get(&step->params, "properties");
+    const char *property = step->type != NULL ? claim_property(step->type) : NULL;
+    struct value given =
+        properties != NULL && property != NULL ? tree_find(properties, property) : TREE_NIL;
+
+    return given.type == VALUE_STR ? claim_of(step->type, given.str) : (struct claim){0};
+}
+
+void warnings_of_rivals(struct arena *a, struct planned *p, const unsigned parts[])
+{
+    struct claimant *all = arena_alloc(a, p->plan.step_count * sizeof *all), *end = all;
+
+    for (unsigned i = 0; i < p->plan.step_count; i++) {
+        *end = (struct claimant){claim_of_step(&p->plan.steps[i]), &p->plan.steps[i], parts[i]};
+        end += end->claim.len > 0;
+    }
+    qsort(all, (size_t)(end - all), sizeof *all, by_claim_and_step);
+    for (const struct claimant *c = all, *first = all; c < end; c++) {
+        if (claim_compare(&first->claim, &c->claim) != 0)
+            first = c;
+        /* A group lies in one part, and a rehearsal has warned of the rivals within a part. */
+        if (first->part != c->part)
+            warnings_foresee(a, p, c->step,
+                             claim_warning(a, &c->claim, first->step->name, first->step->group));
     }
 }
 

@@ -5,51 +5,28 @@
 #include "base/text.h"
 #include "node/api/build.h"
 #include "node/stop_times.h"
+#include "resources/types/claim.h"
 #include "resources/types/types.h"
 
 /* ------------------------------------------------------------------- rivals */
 
-enum thing { DISK, ADDRESS, GUEST, UNIT };
-
-/* The property by which a type names its thing. */
-static const struct naming {
-    const char *type, *property;
-    enum thing thing;
-} namings[] = {
-    {"File System", "Device", DISK},          {"ocf:heartbeat:Filesystem", "device", DISK},
-    {"IP Address", "Address", ADDRESS},       {"ocf:heartbeat:IPaddr2", "ip", ADDRESS},
-    {"Virtual Machine", "Domain", GUEST},     {"ocf:heartbeat:VirtualDomain", "config", GUEST},
-    {"Generic Service", "ServiceName", UNIT},
-};
-
-static const struct naming *naming_of(const char *type)
+/* Get the claim of a resource of `type` that has `p`, which may be NULL, as its claim_property().
+ */
+static struct claim claim_by(const char *type, const struct property *p)
 {
-    for (size_t i = 0; i < sizeof namings / sizeof namings[0]; i++)
-        if (strcmp(namings[i].type, type) == 0)
-            return &namings[i];
-    return NULL;
+    return claim_of(type, p != NULL && p->type == PROPERTY_SZ && p->text_len > 0 ? p->text : "");
 }
 
-/* Get how many bytes of `p` name a thing that only one node may have; 0: none. A file server may be
- * mounted anywhere, and the length of a prefix is no part of an address. */
-static size_t name_len(enum thing thing, const struct property *p)
+static bool claims_too(const struct resource *r, const struct claim *claim)
 {
-    if (p == NULL || p->type != PROPERTY_SZ || p->text_len == 0)
-        return 0;
-    if (thing == DISK && strncmp(p->text, "/dev/", 5) != 0 && strchr(p->text, '=') == NULL)
-        return 0;
-    return thing == ADDRESS ? strcspn(p->text, "/") : strlen(p->text);
-}
+    const char *property = claim_property(r->type);
 
-static bool names(const struct resource *r, enum thing thing, const char *name, size_t len)
-{
-    const struct naming *n = naming_of(r->type);
+    for (unsigned i = 0; property != NULL && i < r->property_count; i++) {
+        if (name_equal(r->properties[i].name, property)) {
+            const struct claim own = claim_by(r->type, &r->properties[i]);
 
-    for (unsigned i = 0; n != NULL && n->thing == thing && i < r->property_count; i++) {
-        const struct property *p = &r->properties[i];
-
-        if (name_equal(p->name, n->property))
-            return name_len(thing, p) == len && memcmp(p->text, name, len) == 0;
+            return claim_compare(&own, claim) == 0;
+        }
     }
     return false;
 }
@@ -60,18 +37,15 @@ static bool names(const struct resource *r, enum thing thing, const char *name, 
 static const char *rival(const struct cluster *c, const struct command *cmd, const char *type,
                          const struct group *own, struct arena *a)
 {
-    const struct naming *n = naming_of(type);
-    const struct property *given = n != NULL ? build_given_in(cmd, n->property) : NULL;
-    size_t len = given != NULL ? name_len(n->thing, given) : 0;
+    const char *property = claim_property(type);
+    const struct claim claim =
+        claim_by(type, property != NULL ? build_given_in(cmd, property) : NULL);
     const struct group *g = NULL;
 
-    while (len > 0 && (g = cluster_next_group(c, g)) != NULL)
+    while (claim.len > 0 && (g = cluster_next_group(c, g)) != NULL)
         for (unsigned i = 0; g != own && i < g->resource_count; i++)
-            if (names(g->resources[i], n->thing, given->text, len))
-                return arena_printf(a,
-                                    "resource %s of group %s has %.*s, too: the two may run on "
-                                    "two nodes at once",
-                                    g->resources[i]->name, g->name, (int)len, given->text);
+            if (claims_too(g->resources[i], &claim))
+                return claim_warning(a, &claim, g->resources[i]->name, g->name);
     return NULL;
 }
 

@@ -468,6 +468,17 @@ def test_a_plan_longer_than_one_rehearsal_is_rehearsed_whole(site):
     assert not site.client.ask("group.list", prefix="m0")
 
 
+def test_a_long_plan_warns_of_an_address_that_two_of_its_parts_have(site):
+    site.apply('group.a-first.resource.a-first = {type = "address", Address = "192.0.2.60"}')
+    text = "".join(f'group.m{i:04}.resource.m{i}.type = "dummy"\n' for i in range(300))
+    text += """group.a-first.resource.a-first = {type = "address", Address = "192.0.2.61"}
+        group.z-last.resource.z-last = {type = "address", Address = "192.0.2.61/24"}
+        group.z-last.resource.z-other = {type = "address", Address = "192.0.2.6"}"""
+    assert [w for w in site.plan(text)["warnings"] if ", too" in w] == [
+        "resource z-last: resource a-first of group a-first has 192.0.2.61, too: the two may run "
+        "on two nodes at once"]
+
+
 def test_more_callers_may_plan_than_a_node_rehearses_at_once(site):
     with concurrent.futures.ThreadPoolExecutor(8) as pool:
         assert all(plan["rehearsed"] for plan in pool.map(site.plan, [GOOD] * 8))

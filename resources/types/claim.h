@@ -1,0 +1,26 @@
+/* A claim: the disk, address, guest or unit that a resource names, and that only one node may have.
+ * Pure; any thread. */
+#ifndef HOLDFAST_RESOURCES_TYPES_CLAIM_H
+#define HOLDFAST_RESOURCES_TYPES_CLAIM_H
+
+#include "base/value.h"
+
+enum claim_kind { CLAIM_DISK, CLAIM_ADDRESS, CLAIM_GUEST, CLAIM_UNIT };
+
+struct claim {
+    enum claim_kind kind;
+    const char *name; /* Borrowed; only `len` bytes count. */
+    size_t len;       /* 0: there is no claim. */
+};
+
+/* Get the property by which a resource of `type` claims something; NULL: it has none. */
+const char *claim_property(const char *type);
+/* Get the claim of a resource of `type` whose claim_property() is `text`. */
+struct claim claim_of(const char *type, const char *text);
+/* Order claims; 0: they are about the same thing. */
+int claim_compare(const struct claim *a, const struct claim *b);
+/* Get the warning that `resource` of `group` has the claim, too. */
+const char *claim_warning(struct arena *a, const struct claim *claim, const char *resource,
+                          const char *group);
+
+#endif
