@@ -58,6 +58,7 @@ struct entry {
     /* The settings that it runs with; NULL unless `has_pending`, or if a secret hides them. */
     const struct entry *in_force;
     bool is_unstarted; /* The resource has not been started since its creation. */
+    bool lacks_start;  /* It is unstarted, although the cluster wants it online. */
 };
 
 struct definition {
@@ -105,6 +106,10 @@ bool entry_property_may_be_masked(const struct entry *e, const struct property_i
 /* Read `needs` of all resources of `group`, and bring it into its one form. Fills `providers`,
  * `tokens`, `is_blocked` and `in_order`. */
 bool needs_link(struct arena *a, struct entry *group, struct definition_fault *fault);
+/* Want those providers of `group` online that have no state in the tree, are new or lack their
+ * start, and are newly needed by a resource that runs on. `present` is the cluster's entry for the
+ * group. */
+void needs_want_new_providers(const struct entry *group, const struct entry *present);
 /* Get the expression for needing all of the array `names`; NULL if it is no such array. */
 const char *needs_all(struct arena *a, const struct value *names);
 

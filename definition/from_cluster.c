@@ -122,6 +122,7 @@ static void add_resource(struct arena *a, const struct cluster_answers *answers,
     r->present_state = tree_text_at(answer, "state");
     r->has_pending = r->runs && tree_find(answer, "pending_properties").len > 0;
     r->is_unstarted = !r->runs && value_is_str(value_get(answer, "cause"), "created");
+    r->lacks_start = r->is_unstarted && r->state == WANTED_ONLINE;
     if (possible != NULL) {
         r->owners = TREE_ARRAY;
         for (uint32_t i = 0; i < possible->len; i++)

@@ -1,4 +1,5 @@
 /* The dependencies between the resources of a group's entry. */
+#include "base/text.h"
 #include "definition/entry.h"
 #include "groupmgr/state/expression.h"
 
@@ -115,4 +116,35 @@ bool needs_link(struct arena *a, struct entry *group, struct definition_fault *f
         if (!order(&o, &all->items[i], 0))
             return false;
     return true;
+}
+
+static void want_new_providers(const struct entry *r, const struct entries *present)
+{
+    bool holds[PROVIDERS_MAX], is_new[PROVIDERS_MAX];
+
+    for (unsigned i = 0; i < r->provider_count; i++) {
+        const struct entry *want = r->providers[i], *have = entries_find(present, want->name);
+
+        is_new[i] = want->state == WANTED_AS_IS && (have == NULL || have->lacks_start);
+        holds[i] =
+            !want->is_blocked && (want->state == WANTED_ONLINE ||
+                                  (want->state == WANTED_AS_IS && have != NULL && have->runs));
+    }
+    if (expression_holds(r->tokens, r->token_count, holds, r->provider_count))
+        return;
+    for (unsigned i = 0; i < r->provider_count; i++)
+        if (is_new[i])
+            r->providers[i]->state = WANTED_ONLINE;
+}
+
+void needs_want_new_providers(const struct entry *group, const struct entry *present)
+{
+    for (unsigned i = 0; i < group->resources.count; i++) {
+        const struct entry *want = group->in_order[i];
+        const struct entry *have = entries_find(&present->resources, want->name);
+
+        if (have != NULL && have->runs && want->state != WANTED_OFFLINE && !want->is_blocked &&
+            !name_equal(have->needs, want->needs))
+            want_new_providers(want, &present->resources);
+    }
 }

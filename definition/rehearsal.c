@@ -116,6 +116,14 @@ static bool report_culprit(struct remote *r, const struct planned *p, struct par
     return false;
 }
 
+/* Get how the definition gets round the refusal of `step`; NULL: the usual advice does. */
+static const char *way_round(const struct step *step, uint32_t code)
+{
+    if (code != ERROR_RESOURCE_ONLINE || strcmp(step->method, "resource.dependencies") != 0)
+        return NULL;
+    return "give what it needs `state = \"online\"`, or take the resource offline first";
+}
+
 static bool take_replies(struct remote *r, struct planned *p, const struct part *part,
                          const struct value *answer)
 {
@@ -141,7 +149,7 @@ static bool take_replies(struct remote *r, struct planned *p, const struct part 
                   arena_printf(a, "%s would be refused: %s%s%s", step->method,
                                tree_text_at(reply, "message"), detail[0] != '\0' ? ": " : "",
                                detail),
-                  NULL);
+                  way_round(step, code));
         return false;
     }
     return true;

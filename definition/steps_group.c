@@ -87,6 +87,21 @@ static struct value text_or_nil(const char *text)
     return text[0] != '\0' ? tree_text(text) : TREE_NIL;
 }
 
+/* A resource that waits for a provider starts as soon as its new dependency allows that. A group
+ * that is starting takes no further dependencies, and the resource may be meant to stop. So it is
+ * held back, if a later step sets its state. Returns false if it may start. */
+static bool keep_from_starting(const struct group_plan *g, const struct entry *want,
+                               const struct entry *have)
+{
+    if (have == NULL || have->runs || have->state != WANTED_ONLINE || !have->is_blocked)
+        return true;
+    if (!must_start(want, have) && !must_stop(want, have))
+        return false;
+    tree_put(g->p->arena, planner_step(g->p, PHASE_SETTINGS, "resource.set", want), "persistent",
+             tree_bool(false));
+    return true;
+}
+
 /* Providers are planned first, and after a late dependency those of all running resources are late.
  * So no circle arises while dependencies are turned around. */
 static void plan_needs(struct group_plan *g, const struct entry *want, const struct entry *have,
@@ -102,8 +117,10 @@ static void plan_needs(struct group_plan *g, const struct entry *want, const str
         g->has_late_needs = true;
     }
     planner_note(g->p, settings, "needs", text_or_nil(before), text_or_nil(want->needs));
-    tree_put(g->p->arena, planner_step(g->p, phase, "resource.dependencies", want), "expression",
-             tree_text(want->needs));
+    struct value *params = keep_from_starting(g, want, have)
+                               ? planner_step(g->p, phase, "resource.dependencies", want)
+                               : planner_operation(g->p, phase, "resource.dependencies", want);
+    tree_put(g->p->arena, params, "expression", tree_text(want->needs));
 }
 
 /* ---------------------------------------------------------- wanted states */
@@ -350,6 +367,7 @@ bool planner_group(struct planner *p, const struct entry *want)
             plan_absent(&g);
         return true;
     }
+    needs_want_new_providers(want, g.have);
     g.changes_state = want->state != WANTED_AS_IS && want->state != g.have->state;
     g.as_a_whole = g.changes_state;
     for (unsigned i = 0; i < want->resources.count; i++) {

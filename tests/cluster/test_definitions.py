@@ -232,6 +232,30 @@ def test_a_resource_runs_on_while_its_provider_is_exchanged(site):
     assert site.client.ask("resource.get", name="x3")["since_ms"] == since_ms
 
 
+def test_what_a_running_resource_comes_to_need_is_started_if_it_is_new(site):
+    site.apply("""[group.grown]\nstate = "online"\nresource.grown.type = "dummy"
+        resource.shelved = {type = "dummy", state = "offline"}""")
+    text = """[group.grown]\nresource.grown = {type = "dummy", needs = "%s"}
+        resource.shelved.type = "dummy"\nresource.added.type = "dummy" """
+    refusal = site.run("plan", "-", text=text % "[shelved]", status=1)
+    assert "5019" in refusal and 'give what it needs `state = "online"`' in refusal, refusal
+    site.apply(text % "[added]")
+    assert site.states("grown") == {"grown": "Online", "shelved": "Offline", "added": "Online"}
+
+
+@pytest.mark.parametrize("state", ["online", "offline"])
+def test_a_resource_that_waited_for_a_provider_starts_only_in_its_turn(site, state):
+    text = """[group.freed]\nresource.f0 = {type = "dummy", state = "%s"}
+        resource.f1 = {type = "dummy", state = "%s", needs = "%s", OnlineDelay = 50}
+        resource.f2 = {type = "dummy", state = "offline", needs = "%s"}"""
+    site.apply(text % ("online", "online", "[f0]", ""))
+    site.run("resource", "offline", "f0", "--wait")
+    since_ms = site.client.ask("resource.get", name="f1")["since_ms"]
+    site.apply(text % ("offline", state, "", "[f1]"))
+    f1 = site.client.ask("resource.get", name="f1")
+    assert f1["state"].lower() == state and (state == "online" or f1["since_ms"] == since_ms)
+
+
 def test_a_mask_keeps_its_secret(site, tmp_path):
     text = f"""[group.s]\n[group.s.resource.s]\ntype = "process"\nOneShot = true
         CommandLine = 'cat "$CREDENTIALS_DIRECTORY"/* >{tmp_path}/seen'
