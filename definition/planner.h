@@ -25,6 +25,7 @@ struct planner {
     bool deletes;
     struct definition_fault *fault;
     struct definition present;
+    const struct entries *networks;   /* Those of the tree. */
     struct value groups_of_resources; /* A sorted map, for the whole cluster. */
     struct plan plan;
     const char *group;           /* The group whose steps are being made, or NULL. */

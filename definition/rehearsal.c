@@ -215,11 +215,18 @@ static void take_effects(struct remote *r, struct planned *p, const struct value
 /* A node checks an address against the networks as they are, not as earlier steps leave them. */
 static bool is_misjudged(const struct part *part, uint32_t code)
 {
-    if (code != ERROR_CLUSTER_NETWORK_NOT_FOUND && code != ERROR_CLUSTER_INVALID_NETWORK)
-        return false;
-    for (unsigned i = 0; i < part->count; i++)
-        if (part->items[i] != NULL && strcmp(part->items[i]->noun, "network") == 0)
+    bool is_of_any =
+        code == ERROR_CLUSTER_NETWORK_NOT_FOUND || code == ERROR_CLUSTER_INVALID_NETWORK;
+
+    for (unsigned i = 0; i < part->count; i++) {
+        const struct step *step = part->items[i];
+
+        if (step == NULL || strcmp(step->noun, "network") != 0)
+            continue;
+        if (is_of_any || (code == ERROR_CLUSTER_NETWORK_NOT_FOUND_FOR_IP &&
+                          strcmp(step->method, "network.rename") == 0))
             return true;
+    }
     return false;
 }
 

@@ -87,6 +87,34 @@ static const struct entry *network_find(const struct entries *present, const str
     return NULL;
 }
 
+/* Return whether the tree gives the name of `have` to another network. */
+static bool gives_way(const struct planner *p, const struct entry *have)
+{
+    const struct entry *heir = entries_find(p->networks, have->name);
+
+    return heir != NULL && heir->subnet != NULL && !name_equal(heir->subnet, have->subnet);
+}
+
+static void plan_rename(struct planner *p, const char *from, const char *to)
+{
+    const struct entry network = {.kind = ENTRY_NETWORK, .name = from};
+
+    tree_put(p->arena, planner_step(p, PHASE_SETTINGS, "network.rename", &network), "new_name",
+             tree_text(to));
+}
+
+/* Networks may exchange their names. One that gives way is called after its subnet meanwhile. */
+static void free_network_names(struct planner *p)
+{
+    for (unsigned i = 0; i < p->networks->count; i++) {
+        const struct entry *have =
+            network_find(&p->present.of[ENTRY_NETWORK], &p->networks->items[i]);
+
+        if (have != NULL && gives_way(p, have))
+            plan_rename(p, have->name, have->subnet);
+    }
+}
+
 static bool plan_network(struct planner *p, const struct entry *want)
 {
     const struct entry *have = network_find(&p->present.of[ENTRY_NETWORK], want);
@@ -100,8 +128,7 @@ static bool plan_network(struct planner *p, const struct entry *want)
                                  "out of the definition");
     if (!name_equal(have->name, want->name)) {
         planner_note(p, &settings, "name", tree_text(have->name), tree_text(want->name));
-        tree_put(p->arena, planner_step(p, PHASE_SETTINGS, "network.rename", have), "new_name",
-                 tree_text(want->name));
+        plan_rename(p, gives_way(p, have) ? have->subnet : have->name, want->name);
     }
     bool ok = plan_properties(p, "network.set", want, have, &settings);
     planner_difference(p, DIFFERENCE_CHANGED, want, settings, false);
@@ -141,6 +168,8 @@ bool definition_plan(struct arena *a, const struct value *tree,
 
     if (!definition_from_tree(a, tree, answers, &p.present, &wanted, fault))
         return false;
+    p.networks = &wanted.of[ENTRY_NETWORK];
+    free_network_names(&p);
     for (size_t i = 0; i < sizeof parts / sizeof parts[0]; i++)
         for (unsigned k = 0; k < wanted.of[parts[i].kind].count; k++)
             if (!parts[i].plan(&p, &wanted.of[parts[i].kind].items[k]))

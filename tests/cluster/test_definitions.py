@@ -256,6 +256,18 @@ def test_a_resource_that_waited_for_a_provider_starts_only_in_its_turn(site, sta
     assert f1["state"].lower() == state and (state == "online" or f1["since_ms"] == since_ms)
 
 
+def test_networks_may_exchange_their_names(site):
+    names = {n["subnet"]: name for name, n in tomllib.loads(site.run("export"))["network"].items()}
+    other = next((subnet for subnet in names if subnet != "127.0.0.0/8"), None)
+    if other is None:
+        pytest.skip("this machine has only one network")
+    text = f'network."%s".subnet = "127.0.0.0/8"\nnetwork."%s".subnet = "{other}"\n'
+    site.apply(text % ("left", "right"))
+    site.apply(text % ("right", "left") + """[group.swap.resource.swap]
+        type = "address"\nNetwork = "right"\nAddress = "127.9.9.8" """)
+    site.apply(text % (names["127.0.0.0/8"], names[other]))
+
+
 def test_a_mask_keeps_its_secret(site, tmp_path):
     text = f"""[group.s]\n[group.s.resource.s]\ntype = "process"\nOneShot = true
         CommandLine = 'cat "$CREDENTIALS_DIRECTORY"/* >{tmp_path}/seen'
