@@ -19,6 +19,8 @@
 #include "node/stories/chronicle.h"
 
 enum { NODES = 64, GROUPS = 8000, RESOURCES = 5, SAMPLES = 2000, STEP_MS = 1 };
+/* Bounds of measure_drains(): for --check, and for --drains, which `make test` runs. */
+enum { DRAIN_RATIO_MAX_QUIET = 4, DRAIN_RATIO_MAX_BUSY = 8 };
 
 struct bench {
     struct cluster *cluster;
@@ -365,25 +367,21 @@ static double drain_seconds(unsigned groups, double *ret_back)
     return took;
 }
 
-/* The time of 8,000 in that of 1,000: near 8 if each group costs the same. What else the
- * machine does to its caches can only make it more, so the least of a few counts. */
-static void measure_drains(struct bench *b)
+/* Compare what one group costs among many and among few. The ratio is 1 if each group costs the
+ * same, and nears MANY / FEW = 32 if each costs work on all others. Only the few fit into the
+ * caches, which makes it up to 3 beside other programs. */
+static void measure_drains(struct bench *b, double ratio_max)
 {
-    enum { TRIES = 5, RATIO_MAX = 12 };
-    double away = 0, back = 0, ratio_away = 1e9, ratio_back = 1e9;
+    enum { MANY = 8000, FEW = 250 };
+    double back, few_back;
+    double away = drain_seconds(MANY, &back), few_away = drain_seconds(FEW, &few_back);
 
-    for (unsigned i = 0; i < TRIES && (ratio_away > RATIO_MAX || ratio_back > RATIO_MAX); i++) {
-        double few_back, many_back, few = drain_seconds(1000, &few_back);
-
-        away = drain_seconds(8000, &many_back);
-        back = many_back;
-        ratio_away = away / few < ratio_away ? away / few : ratio_away;
-        ratio_back = many_back / few_back < ratio_back ? many_back / few_back : ratio_back;
-    }
     tell(b, "drain of 8,000 groups, each resource reported for itself", away * 1e3, "ms", 0);
-    tell(b, "  in the time of 1,000", ratio_away, "", RATIO_MAX);
+    tell(b, "  for each group, in the time of one among 250", away / MANY / (few_away / FEW), "",
+         ratio_max);
     tell(b, "their way back when the node is resumed", back * 1e3, "ms", 0);
-    tell(b, "  in the time of 1,000", ratio_back, "", RATIO_MAX);
+    tell(b, "  for each group, in the time of one among 250", back / MANY / (few_back / FEW), "",
+         ratio_max);
 }
 
 /* The loop of each node listens to nobody while it applies one command, and the longest is about
@@ -497,7 +495,7 @@ int main(int argc, char **argv)
 
     b.check = argc > 1;
     if (argc > 1 && strcmp(argv[1], "--drains") == 0) {
-        measure_drains(&b);
+        measure_drains(&b, DRAIN_RATIO_MAX_BUSY);
         cluster_free(b.cluster);
         return b.failed ? 1 : 0;
     }
@@ -507,7 +505,7 @@ int main(int argc, char **argv)
     measure_losses(&b);
     measure_overview(&b);
     measure_loss_of_all(&b);
-    measure_drains(&b);
+    measure_drains(&b, DRAIN_RATIO_MAX_QUIET);
     measure_snapshot(&b);
     cluster_free(b.cluster);
     return b.failed ? 1 : 0;
