@@ -279,6 +279,16 @@ test-types:
 	    -p no:cacheprovider -n 2 --dist loadgroup tests/types tests/cluster/test_outcomes.py \
 	    tests/chaos/test_mixed.py
 
+# `make test-times`: the tests of clusters that promise a time or keep a lease, held to that time
+# and to the profile's own lease. One at a time, for a quiet machine.
+.PHONY: test-times
+test-times:
+	@scripts/deps --tests
+	@$(MAKE) --no-print-directory -j$$(nproc) MODE=release build faults-build
+	@HOLDFAST_TEST_LONG=1 HOLDFAST_TEST_MODE=release /usr/bin/python3 -m pytest -q -rfEs \
+	    -p no:cacheprovider $(patsubst %,tests/cluster/test_%.py,addresses all_killed control copies \
+	    daemon_killed disk_full disk_hangs large_state membership patience restart two_nodes)
+
 # `make test-security`: identities, rights and limits, with the tests that take long. One at a time:
 # some of them measure.
 .PHONY: test-security
@@ -453,6 +463,7 @@ help:
 	@echo "make test       all tests that need no container engine"
 	@echo "make test-types  guests, agents, addresses, disks, containers, with the tests that take long"
 	@echo "make test-security  identities, rights and limits, with the tests that take long"
+	@echo "make test-times     promised times and leases, held to on a quiet machine"
 	@echo "make test-web   the console, REST and metrics, with the tests that take long"
 	@echo "make test-kernel  out-of-memory killer, watchdogs, frozen disks, on Debian's kernel, emulated"
 	@echo "make pictures   take the pictures of docs/console.md anew"

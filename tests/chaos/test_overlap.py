@@ -117,21 +117,20 @@ def test_journals():
             parse(bad)
 
 
-def run_service(folder, token, seconds, number):
+def run_service(folder, token, beats, number):
     env = dict(os.environ, HOLDFAST_GROUP="g", HOLDFAST_NODE="n1", HOLDFAST_TOKEN=str(token))
     with subprocess.Popen([SERVICE, folder], env=env) as service:
         end = time.monotonic() + 20
-        while not any(p.stat().st_size > 40 for p in folder.glob(f"g.{token}.n1.*")):
+        while not any(p.read_text().count("beat") >= beats for p in folder.glob(f"g.{token}.*")):
             assert time.monotonic() < end and service.poll() is None
             time.sleep(0.01)
-        time.sleep(seconds)
         service.send_signal(number)
         return service.wait(20)
 
 
 def test_the_service_tells_its_life(tmp_path):
-    assert run_service(tmp_path, 5, 0.3, signal.SIGTERM) == 0
-    assert run_service(tmp_path, 6, 0.1, signal.SIGKILL) == -signal.SIGKILL
+    assert run_service(tmp_path, 5, 10, signal.SIGTERM) == 0
+    assert run_service(tmp_path, 6, 2, signal.SIGKILL) == -signal.SIGKILL
     first, second = sorted(read(tmp_path), key=lambda l: l.token)
     assert (first.group, first.node, first.token, first.stopped) == ("g", "n1", 5, True)
     assert not second.stopped and running([first, second], second.times[-1]) == [second]

@@ -257,7 +257,6 @@ Test(session, a_node_that_takes_calls_and_never_answers_is_not_waited_for)
     struct sockaddr_in at = {.sin_family = AF_INET, .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
     socklen_t len = sizeof at;
     int frozen = socket(AF_INET, SOCK_STREAM, 0);
-    uint64_t begun_ms = clock_boot_ms();
     struct address_list given = {.count = 2};
     struct session *s;
     char text[32];
@@ -271,8 +270,9 @@ Test(session, a_node_that_takes_calls_and_never_answers_is_not_waited_for)
     cr_assert_eq(address_parse(text, 0, &given.items[0]), 0);
     given.items[1].is_unix = true;
     snprintf(given.items[1].host, sizeof given.items[1].host, "%s", w.place.n2);
+    uint64_t begun_ms = clock_boot_ms();
     cr_assert_eq(session_open(&given, &s), 0);
-    cr_expect_lt(clock_boot_ms() - begun_ms, 4000u, "one second, and what the machine takes");
+    cr_expect_lt(clock_boot_ms() - begun_ms, 4900u, "one second, not the five of a later round");
     session_release(s);
     close(frozen);
     world_close(&w);

@@ -9,6 +9,7 @@ import atexit
 import contextlib
 import itertools
 import json
+import math
 import os
 import pathlib
 import secrets
@@ -30,9 +31,10 @@ MODE = os.environ.get("HOLDFAST_TEST_MODE", "debug")
 BIN = TOP / "build" / MODE
 SCRIPT = TOP / "scripts" / "cluster"
 SLOW = 4 if MODE != "release" else 1  # Sanitizers make everything slower.
-# For tests in which no healthy node may lose its lease, or with it its services: what the
-# profile gives is for release builds, and is held to there.
-ROOMY_LEASE_MS = 2000 * SLOW if MODE != "release" else None
+QUIET = bool(os.environ.get("HOLDFAST_TEST_LONG"))  # No other tests run beside these.
+# For tests in which no healthy node may lose its lease, or with it its services. The profile's
+# own lease is for release builds on a quiet machine, and `make test-times` holds them to it.
+ROOMY_LEASE_MS = 2000 * SLOW if MODE != "release" else None if QUIET else 4000
 # For dozens of nodes on two processors, with a lease of a minute. A dial is given up after
 # election_ms: with the profile's, the 4,032 handshakes of 64 nodes are begun again without end.
 CROWDED_TIMES = {"election_ms": 8000, "heartbeat_ms": 1600, "pulse_ms": 5000}
@@ -43,6 +45,13 @@ atexit.register(shutil.rmtree, LOGINS, ignore_errors=True)
 
 IO_PENDING = 997
 RETRIED = (70, 21, 1236, 1460, 5072, 5073, 5925)  # Not for good: ask again, or another node.
+
+
+def bound(promised, faulty=math.inf):
+    """The limit for a measured time. Only a quiet machine is held to the `promised` one. Beside
+    other tests the limit is `faulty`, which the fault that is looked for exceeds and load does not.
+    """
+    return (promised if QUIET else faulty) * SLOW
 
 
 def copy_in_use(folder, to, *leave_out):

@@ -11,7 +11,7 @@ import threading
 import time
 
 import pytest
-from harness import BIN, Cluster, wait_for
+from harness import BIN, Cluster, bound, wait_for
 from test_faults import cluster_of
 
 ERROR_IO_PENDING = 997
@@ -54,7 +54,7 @@ def test_one_that_says_nothing_is_not_waited_for_long():
         began = time.monotonic()
         done = command(where, "group", "create", "g")
         assert done.returncode == 0, done.stderr
-        assert time.monotonic() - began < 5, "it was waited for as for a node that answered before"
+        assert time.monotonic() - began < bound(5), "it was waited for as for a node that answered"
 
 
 @contextlib.contextmanager
@@ -74,13 +74,13 @@ def test_one_that_is_gone_is_passed_over_quickly_and_named():
         where = f"127.0.0.1:{c.port('n1')}"
         began = time.monotonic()
         done = command(f"{gone},{lost},{where}", "cluster", "status")
-        assert time.monotonic() - began < 2, "less than for one that may be far away"
+        assert time.monotonic() - began < bound(2), "less than for one that may be far away"
         assert done.returncode == 0, done.stderr
         assert done.stderr == f"! {gone} does not answer\n! {lost} does not answer\n"
         began = time.monotonic()
         done = command(gone, "cluster", "status")
         assert done.returncode == 3 and gone in done.stderr, done
-        assert time.monotonic() - began < 15, "not the 30 s that an answer may take"
+        assert time.monotonic() - began < bound(15, 25), "not the 30 s that an answer may take"
 
 
 @pytest.fixture

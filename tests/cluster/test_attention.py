@@ -4,7 +4,7 @@ import contextlib
 
 import pytest
 
-from harness import Cluster, Refused, wait_for
+from harness import ROOMY_LEASE_MS, Cluster, Refused, wait_for
 
 
 def attention(cluster, node, **params):
@@ -19,7 +19,7 @@ def keys(cluster, node, **params):
 
 
 def test_items_begin_and_end_alike_on_all_nodes():
-    with Cluster(3, profile="fast") as c:
+    with Cluster(3, profile="fast", lease_ms=ROOMY_LEASE_MS) as c:
         c.cli("n1", "group", "create", "db")
         c.cli("n1", "resource", "create", "db/r", "--type", "dummy", "RestartAction=0")
         c.cli("n1", "group", "online", "db", "--node", "n1", "--wait")

@@ -6,7 +6,7 @@ import contextlib
 import pathlib
 import re
 
-from harness import ROOMY_LEASE_MS, Client, Cluster, wait_for
+from harness import ROOMY_LEASE_MS, Client, Cluster, wait_for, wait_for_log
 from test_daemon_killed import make_service
 
 GOOD, WRONG = "as it should be", "as it SHOULD be"
@@ -109,7 +109,7 @@ def test_a_copy_that_is_wrong_on_disk_as_well_is_given_up(tmp_path):
         c.wait_daemon(node, not_pid=c.kill_daemon(node))
         change_copy(c, client, node)
         wait_for((c.dir / node / "diverged").exists)
-        assert "holdfast node join --replace" in node_log(c, node)
+        wait_for_log(c.dir / node / "log", "holdfast node join --replace")
         wait_for(lambda: next(n for n in client.ask("node.list") if n["name"] == node)["deviant"])
         other = next(n for n in c.names if n != node)
         assert f"node {node} had another copy" in c.cli(other, "cluster", "status").stdout

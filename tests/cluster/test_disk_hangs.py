@@ -8,11 +8,12 @@ import subprocess
 import time
 
 import pytest
-from harness import Cluster, wait_for, wait_for_log
+from harness import ROOMY_LEASE_MS, Cluster, wait_for, wait_for_log
+from test_disk_full import SETTINGS
 from test_faults import ask, cluster_of
 
 pytestmark = pytest.mark.skipif(os.geteuid() != 0, reason="needs root to freeze a file system")
-LEASES = 3
+LEASES = 2
 LOOK_S = 10  # node/log_keeper.c
 
 
@@ -36,7 +37,7 @@ def leave_log(folder):
 @pytest.mark.parametrize("leads", [False, True], ids=["follower", "leader"])
 def test_what_runs_there_runs_on(leads):
     """Everything of the node lies on it, its logs as well."""
-    with Cluster(freezable=True) as c:
+    with Cluster(freezable=True, lease_ms=ROOMY_LEASE_MS) as c:
         node = c.leader() if leads else next(n for n in c.names if n != c.leader())
         other = next(n for n in c.names if n != node)
         c.cli(other, "group", "create", "db")
@@ -77,7 +78,7 @@ TEXT = "x" * 30000
 
 def test_a_leader_looks_at_no_folder_whose_server_is_gone():
     """As on NFS, whoever asks for room or names waits there, and a snapshot needs both."""
-    with cluster_of("loopback") as c:
+    with cluster_of("loopback", settings=SETTINGS) as c:
         leader = next(n for n in c.names if ask(c, n, "cluster.status")["leader"] == n)
         other = next(n for n in c.names if n != leader)
         before = ask(c, other, "node.get", name=leader)

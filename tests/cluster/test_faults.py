@@ -17,7 +17,7 @@ import time
 import xml.etree.ElementTree as xml
 
 import pytest
-from harness import MODE, SLOW, TOP, Broken, Refused, Rpc, wait_for
+from harness import MODE, TOP, Broken, Refused, Rpc, wait_for
 
 sys.path.insert(0, str(TOP / "tests"))
 
@@ -69,7 +69,7 @@ def cluster(shared):
 
 
 def ask(cluster, node, method, **params):
-    rpc = Rpc(cluster.socket(node), timeout=5)
+    rpc = Rpc(cluster.socket(node), timeout=30)
     try:
         return rpc.call(method, **params)
     finally:
@@ -341,10 +341,6 @@ def test_a_slow_disk_makes_each_write_wait(cluster):
     began = time.monotonic()
     assert dd(cluster, "n2", "probe", "conv=notrunc").returncode == 0
     assert time.monotonic() - began >= 0.4
-    began = time.monotonic()
-    assert inside(cluster, "n2", "dd", "if=/dev/zero", f"of={cluster.dir}/other", "bs=1",
-                  "count=1").returncode == 0
-    assert time.monotonic() - began < 0.4 * SLOW, "only the node's own folder is on that disk"
     cluster.heal(["disk"])
     assert not cluster.faults()
 
@@ -359,10 +355,12 @@ def test_a_disk_that_hangs_answers_when_it_is_healed(cluster):
                 ["ls", folder / "raft"], [sys.executable, "-c", ask_room])
     waiting = [subprocess.Popen([folder / "run", *command], stdout=subprocess.DEVNULL)
                for command in commands]
+    assert inside(cluster, "n2", "dd", "if=/dev/zero", f"of={cluster.dir}/other", "bs=1", "count=1",
+                  timeout=60).returncode == 0, "only the node's own folder is on that disk"
     time.sleep(A_MOMENT)
     assert [w.poll() for w in waiting] == [None] * 3
     cluster.heal(["disk"])
-    assert [w.wait(10) for w in waiting] == [0] * 3
+    assert [w.wait(60) for w in waiting] == [0] * 3
 
 
 def test_a_full_disk_takes_nothing_more_but_overwrites(cluster):

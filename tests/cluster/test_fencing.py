@@ -92,7 +92,7 @@ def test_frozen_owner_is_switched_off_by_the_level_that_can():
         told = causes(client, owner)
         assert told.index("fencing-level-failed") < told.index("fenced"), told
         cluster.script("thaw", owner)
-        beats = journal(cluster)
+        beats = wait_for(lambda: len(seen := journal(cluster)) > 1 and seen)
         assert len(beats) == 2, beats
         ran, runs = (beats[n] for n in sorted(beats, key=lambda n: beats[n][0]))
         assert ran[1] < runs[0], beats  # Not for a moment on both.

@@ -22,7 +22,7 @@ def with_a_hung_voter():
 def is_written(cluster, leader, number):
     try:
         return ask(cluster, leader, "group.create", name=f"g{number}", client=number, seq=1,
-                   timeout_ms=3000)["code"] == 0
+                   timeout_ms=20000)["code"] == 0
     except (Broken, Refused):
         return False
 

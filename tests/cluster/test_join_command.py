@@ -9,10 +9,14 @@ import os
 import shutil
 import signal
 import subprocess
-import time
+import sys
 
-from harness import BIN, SLOW, Cluster, wait_for
+from harness import BIN, SLOW, TOP, Cluster, wait_for
 from ports import free_port
+
+sys.path.insert(0, str(TOP / "tests"))
+
+from faults.processes import is_alive  # noqa: E402
 
 DEADLINE = 120 * SLOW
 
@@ -315,8 +319,8 @@ def test_who_waits_for_a_parent_that_would_start_it_again():
         pid = int((c.dir / "n3" / "supervisor.pid").read_text())
         os.kill(pid, signal.SIGSTOP)
         try:
-            os.kill(c.pid("n3"), signal.SIGKILL)
-            time.sleep(0.1)
+            daemon = c.kill_daemon("n3")
+            wait_for(lambda: not is_alive(daemon))
             done = join(c, "--replace", "--config", str(c.dir / "n3" / "holdfast.conf"), check=False)
             assert done.returncode == 1 and str(pid) in done.stderr, done.stderr
         finally:

@@ -7,7 +7,7 @@ import os
 import time
 
 import pytest
-from harness import MODE, ROOMY_LEASE_MS, Client, Cluster, ask_all, wait_for
+from harness import MODE, QUIET, ROOMY_LEASE_MS, Client, Cluster, ask_all, wait_for
 
 MEGABYTES = int(os.environ.get("HOLDFAST_TEST_STATE_MB", "30"))
 # The goal is 50 ms, on a machine that has nothing else to do.
@@ -67,7 +67,10 @@ def test_the_loop_goes_on_while_a_large_state_is_written_and_read():
 
         gaps = {n: gap(c, n) for n in c.names}
         print(json.dumps(gaps))
-        assert max(g["ms"] for g in gaps.values()) < GAP_MS_MAX, gaps
+        # The work is 15 ms, and 300 ms if the loop writes the state. Beside other tests, a loop
+        # also waits for a processor.
+        assert max(g["cpu_ms"] for g in gaps.values()) < GAP_MS_MAX / 2, gaps
+        assert not QUIET or max(g["ms"] for g in gaps.values()) < GAP_MS_MAX, gaps
         assert not c.lost_leases()
         # Making a large digest takes longer than a position lasts. Pulses leave `objects` alone,
         # and the nodes themselves compare the whole state after each.

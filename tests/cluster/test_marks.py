@@ -131,7 +131,7 @@ def assert_refused(cluster, daemon, *words):
     for word in (*words, "holdfast node join"):
         assert word in said, said
         assert word in log(cluster, "n3"), said
-    assert re.search("node n?3(, calling from .*,)? is refused: ", log(cluster, "n1"))
+    wait_for(lambda: re.search("node n?3(, calling from .*,)? is refused: ", log(cluster, "n1")))
 
 
 def assert_kept(cluster):

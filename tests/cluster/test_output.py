@@ -13,13 +13,20 @@ def make(cluster, name, command, *properties):
                 f"CommandLine={command}", *properties)
 
 
+def says(cluster, command):
+    """Command line and properties of a service that is Online once `command` has ended."""
+    said = f"{cluster.dir}/$HOLDFAST_RESOURCE.$HOLDFAST_NODE.said"
+    return (f"{command}; touch {said}; exec sleep 1000", f"ReadyCommand=rm {said} 2>/dev/null",
+            "ReadyInterval=20")
+
+
 def other_than(cluster, node):
     return next(n for n in cluster.names if n != node)
 
 
 def test_the_last_lines_come_from_where_it_runs_or_ran():
     with Cluster(count=2) as c:
-        make(c, "web", "for i in 1 2 3; do echo line $i on $HOLDFAST_NODE; done; exec sleep 1000")
+        make(c, "web", *says(c, "for i in 1 2 3; do echo line $i on $HOLDFAST_NODE; done"))
         c.cli("n1", "group", "online", "web", "--node", "n2", "--wait")
         for node in c.names:
             text = c.cli(node, "resource", "logs", "web/web-r", "--lines", "2").stdout
@@ -85,8 +92,8 @@ def test_a_log_is_rotated_and_goes_with_its_resource():
         with (c.dir / "n1" / "holdfast.conf").open("a", encoding="utf-8") as f:
             f.write("\n[node]\nservice_log = 1\n")
         c.script("start")
-        make(c, "loud", "yes 'one line of many' | head -c 1500000; exec sleep 1000")
-        make(c, "calm", "head -c 1 /dev/zero; echo here; exec sleep 1000")
+        make(c, "loud", *says(c, "yes 'one line of many' | head -c 1500000"))
+        make(c, "calm", *says(c, "head -c 1 /dev/zero; echo here"))
         for group in ("loud", "calm"):
             c.cli("n1", "group", "online", group, "--wait")
         logs = c.dir / "n1" / "resources"
@@ -102,13 +109,14 @@ def test_a_log_is_rotated_and_goes_with_its_resource():
 
 def test_a_resource_made_anew_begins_its_own_log():
     with Cluster(count=2) as c:
-        make(c, "web", "echo the old one; exec sleep 1000")
+        make(c, "web", *says(c, "echo the old one"))
         for node in c.names:
             c.cli("n1", "group", "online", "web", "--node", node, "--wait")
         c.cli("n1", "group", "offline", "web", "--wait")
         c.cli("n1", "resource", "delete", "web-r")
-        c.cli("n1", "resource", "create", "web/web-r", "--type", "process",
-              "CommandLine=echo the new one; exec sleep 1000")
+        line, *ready = says(c, "echo the new one")
+        c.cli("n1", "resource", "create", "web/web-r", "--type", "process", f"CommandLine={line}",
+              *ready)
         for node in c.names:
             assert c.cli("n1", "resource", "logs", "web-r", "--node", node).stdout == ""
         c.cli("n1", "group", "online", "web", "--node", "n1", "--wait")
@@ -125,6 +133,7 @@ def test_after_a_failover_the_log_of_the_node_before_is_named():
         c.cli("n1", "group", "online", "web", "--node", "n1")
         wait_for(lambda: c.json("n1", "group", "show", "web")["owner"] == "n2" and
                  c.json("n1", "group", "show", "web")["state"] == "Online")
+        wait_for(lambda: c.cli("n2", "resource", "logs", "web-r").stdout)
         for node in c.names:
             done = c.cli(node, "resource", "logs", "web/web-r")
             assert done.stdout == "on n2\n"
@@ -146,7 +155,7 @@ def test_after_a_failover_the_log_of_the_node_before_is_named():
 
 def test_logs_need_no_quorum():
     with Cluster(count=3) as c:
-        make(c, "web", "echo last words; exec sleep 1000")
+        make(c, "web", *says(c, "echo last words"))
         c.cli("n1", "group", "online", "web", "--node", "n1", "--wait")
         c.script("kill", "n2")
         c.script("kill", "n3")

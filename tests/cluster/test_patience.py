@@ -10,15 +10,16 @@ import sys
 import time
 
 import pytest
-from harness import SLOW, Client, Cluster, wait_for
+from harness import Client, Cluster, bound, wait_for
 from test_membership import voters_of
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1]))
 from faults.processes import is_alive  # noqa: E402
 
 ROUNDS = int(os.environ.get("HOLDFAST_TEST_ROUNDS", "1"))
-READ_S, STOP_S = 5 * SLOW, 3 * SLOW
 SERVICE_S = 0.5
+READ_S = bound(5 + 0.5, 20)  # The command's own start counts, too. Calls time out after 30 s.
+STOP_S = bound(3 + SERVICE_S, 10)  # node/stop.c gives up its longest waits after 10 and 15 s.
 NODES = ["n1", "n2", "n3", "n4"]
 
 
@@ -78,8 +79,8 @@ def test_reads_and_stops_are_not_waited_for(role, led):
             took.append((read_seconds(c, node, led), stop_seconds(c, [node])))
     print(f"{role}, {'led' if led else 'leaderless'}: reads {max(r for r, _ in took):.1f} s, "
           f"stops {max(s for _, s in took):.1f} s at most")
-    assert max(r for r, _ in took) < READ_S + 0.5 * SLOW, took  # The command itself, too.
-    assert max(s for _, s in took) < STOP_S + SERVICE_S, took
+    assert max(r for r, _ in took) < READ_S, took
+    assert max(s for _, s in took) < STOP_S, took
 
 
 def test_all_nodes_stop_at_once():
@@ -89,4 +90,4 @@ def test_all_nodes_stop_at_once():
             service(c, node_with(c, "standby")[0])
             took.append(stop_seconds(c, NODES))
     print(f"all: {max(took):.1f} s at most")
-    assert max(took) < STOP_S + SERVICE_S, took
+    assert max(took) < STOP_S, took

@@ -259,6 +259,7 @@ def test_the_newer_log_is_to_go_on():
         wait_for(c.socket(behind).exists)
         for n in (ahead, behind):
             wait_for(lambda n=n: not has_quorum(c, n))
+        wait_for(lambda: ahead in reached(survey(c, behind)))
         code, words = refusal(c, behind)
         assert code == NEWER_ELSEWHERE and ahead in words and "recover there" in words
         assert survey(c, ahead)["refusal"] is None

@@ -7,7 +7,7 @@ import signal
 import subprocess
 import time
 
-from harness import BIN, IO_PENDING, Client, Cluster, wait_for
+from harness import BIN, IO_PENDING, ROOMY_LEASE_MS, Client, Cluster, wait_for
 from test_membership import voters_of
 
 
@@ -127,7 +127,7 @@ def test_a_node_with_an_emptied_disk_is_refused():
 def test_what_the_third_runs_goes_on_when_two_are_restarted_in_turn():
     """As after an upgrade, by `systemctl restart`, which returns when the daemon answers. The first
     is not up then, and without the second there is no majority for a moment."""
-    with Cluster(3) as c:
+    with Cluster(3, lease_ms=ROOMY_LEASE_MS) as c:
         wait_for(lambda: len(voters_of(c)) == 3)
         client = Client(c, first="n2")
         begun = c.dir / "begun"

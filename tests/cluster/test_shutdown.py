@@ -8,21 +8,20 @@ import subprocess
 import threading
 import time
 
-from harness import BIN, SLOW, TOP, Cluster, wait_for
+from harness import BIN, ROOMY_LEASE_MS, SLOW, TOP, Cluster, wait_for
 
 STOPS_IN_S = 4  # Longer than a lease.
 
 
 def run_slow(cluster, name, node, *more):
     """A service that needs its time, and says when it has stopped in order."""
-    said = cluster.dir / f"{name}.stopped"
+    said, trapped = cluster.dir / f"{name}.stopped", cluster.dir / f"{name}.trapped"
     cluster.cli("n1", "group", "create", name)
     cluster.cli("n1", "resource", "create", f"{name}/{name}-app", "--type", "process",
-                "StopTimeout=60000", "CommandLine="
-                f"trap 'sleep {STOPS_IN_S}; touch {said}; exit' TERM; while :; do sleep 0.1; done",
-                *more)
+                "StopTimeout=60000", f"ReadyCommand=rm {trapped}", "CommandLine="
+                f"trap 'sleep {STOPS_IN_S}; touch {said}; exit' TERM; touch {trapped}; "
+                "while :; do sleep 0.1; done", *more)
     cluster.cli("n1", "group", "online", name, "--node", node, "--wait")
-    time.sleep(0.3)  # The shell has set its trap.
     return said
 
 
@@ -36,7 +35,7 @@ def stop_at_once(cluster):
 
 def test_all_nodes_at_once():
     """Also two services on different nodes, and they are back when the cluster is."""
-    with Cluster(3, profile="fast") as c:
+    with Cluster(3) as c:
         said = [run_slow(c, "db", "n1"), run_slow(c, "web", "n3")]
         stop_at_once(c)
         assert all(s.exists() for s in said)
@@ -47,7 +46,7 @@ def test_all_nodes_at_once():
 
 def test_one_node_after_the_other():
     """The second one takes the majority with it: what runs on the third stops in order, too."""
-    with Cluster(3, profile="fast") as c:
+    with Cluster(3) as c:
         said = run_slow(c, "db", "n3")
         for name in ("n1", "n2"):
             c.script("stop", name)
@@ -68,13 +67,15 @@ def test_all_groups_are_where_they_were():
     text = (TOP / "docs" / "operations.md").read_text().split("**All groups where they were**")[1]
     lines = [line.strip() for line in text.split("\nEach service has")[0].splitlines()
              if line.startswith("    ")]
-    with Cluster(3, profile="fast") as c:
+    with Cluster(3, profile="fast", lease_ms=ROOMY_LEASE_MS) as c:
         places = {"web": "n1", "the db": "n2", "it's": "n3"}
         for name, node in places.items():
             c.cli("n1", "group", "create", name)
             c.cli("n1", "resource", "create", f"{name}/{name}-app", "--type", "process",
-                  f"CommandLine=echo $HOLDFAST_NODE >> '{c.dir}/{node}.starts'; exec sleep 1000")
+                  f"CommandLine=echo $HOLDFAST_NODE >> '{c.dir}/{node}.starts'; exec sleep 1000",
+                  "ReadyCommand=true")
             c.cli("n1", "group", "online", name, "--node", node, "--wait")
+            wait_for((c.dir / f"{node}.starts").exists)
         c.cli("n1", "group", "create", "idle")
         shell(c, *lines[:2])
         stop_at_once(c)
@@ -84,7 +85,9 @@ def test_all_groups_are_where_they_were():
         for name, node in places.items():
             wait_for(lambda n=name: c.json("n1", "group", "show", n)["state"] == "Online")
             assert c.json("n1", "group", "show", name)["owner"] == node
-            assert (c.dir / f"{node}.starts").read_text().split() == [node] * 2
+            starts = c.dir / f"{node}.starts"
+            wait_for(lambda f=starts: len(f.read_text().split()) >= 2)
+            assert starts.read_text().split() == [node] * 2
         assert c.json("n1", "group", "show", "idle")["state"] == "Offline"
 
 

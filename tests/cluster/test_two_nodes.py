@@ -3,7 +3,7 @@
 import contextlib
 
 import pytest
-from harness import Client, Cluster, wait_for
+from harness import ROOMY_LEASE_MS, Client, Cluster, wait_for
 from test_membership import voters_of
 from test_recover import lose
 
@@ -11,7 +11,7 @@ from test_recover import lose
 @pytest.fixture
 def pair():
     """The cluster, the node that votes, and the other, which runs a group."""
-    with Cluster(2) as c:
+    with Cluster(2, lease_ms=ROOMY_LEASE_MS) as c:
         voter, = wait_for(lambda: len(v := voters_of(c)) == 1 and v)
         other = "n1" if voter == "n2" else "n2"
         with contextlib.closing(Client(c)) as client:

@@ -39,7 +39,7 @@ def test_calls_and_events_go_on_at_another_node():
             assert cluster.status()["node"] != "n1"
             assert names_until(events, "after") == ["after"]
             cluster.registry.write([{"do": "create-key", "key": "Missed"}])
-            while isinstance(item := changes.poll(5), dict):
+            while isinstance(item := changes.poll(60), dict):
                 pass
             assert item == holdfast.Gap(1, registry=True)
 

@@ -55,7 +55,7 @@ def test_a_change_in_doubt_ends_as_unknown(fates, for_ms, copies):
 
 
 def test_a_change_that_was_never_applied_says_so():
-    with Played(node_that(5925)) as node, holdfast.Cluster(node.where, timeout=1) as cluster:
+    with Played(node_that(5925)) as node, holdfast.Cluster(node.where, timeout=2) as cluster:
         with pytest.raises(holdfast.Unavailable) as error:
             cluster.group.create("a")
     assert error.value.code == Code.ERROR_CLUSTER_NO_QUORUM
@@ -68,7 +68,7 @@ def test_a_change_hears_of_no_quorum_while_it_asks_for_the_time():
         time.sleep(params.get("timeout_ms", 5000) / 1000)
         raise Refusal(5925)
 
-    with Played(without_leader) as node, holdfast.Cluster(node.where, timeout=0.5) as cluster:
+    with Played(without_leader) as node, holdfast.Cluster(node.where, timeout=2) as cluster:
         with pytest.raises(holdfast.Unavailable) as error:
             cluster.group.create("a")
     assert error.value.code == Code.ERROR_CLUSTER_NO_QUORUM

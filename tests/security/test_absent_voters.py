@@ -57,7 +57,7 @@ def test_evicting_a_founder_that_has_never_been_up_takes_its_key_and_its_vote():
         call_with_stolen_key(s)
         s.on("n1", "node", "evict", "n3")
         expect_revoked(s)
-        assert "is removed" in "".join(s.log(name) for name in ("n1", "n2", "n4"))
+        wait_for(lambda: "is removed" in "".join(s.log(name) for name in ("n1", "n2", "n4")))
         assert "5042" in s.on("n1", "node", "evict", "n3", status=None)
 
 

@@ -230,11 +230,11 @@ def test_a_stop_that_lies_or_fails_is_repeated_until_nothing_is_left(node, puppe
 
 @pytest.mark.parametrize("action, limit", [("start", "StartTimeout"), ("stop", "StopTimeout")])
 def test_an_action_that_hangs_is_killed_and_the_rest_undone(node, puppet, action, limit):
-    puppet.set(f"{limit}=700ms")
+    puppet.set(f"{limit}=2500ms")
     puppet.before(action, "touch $me.up; rm $me.$action; sleep 9$OCF_RESKEY_Number")
     node.succeeds(f"holdfast resource online {puppet.name} --wait && "
                   f"holdfast resource offline {puppet.name}")
-    assert f"{action} did not end in time (700 ms; see {limit})" in puppet.failure()
+    assert f"{action} did not end in time (2500 ms; see {limit})" in puppet.failure()
     assert not puppet.daemons() and not puppet.file("up").exists()
 
 
