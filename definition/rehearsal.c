@@ -119,6 +119,10 @@ static bool report_culprit(struct remote *r, const struct planned *p, struct par
 /* Get how the definition gets round the refusal of `step`; NULL: the usual advice does. */
 static const char *way_round(const struct step *step, uint32_t code)
 {
+    if (code == ERROR_INVALID_STATE && (value_get(&step->params, "possible") != NULL ||
+                                        strcmp(step->method, "resource.remove_owner") == 0))
+        return "`possible` leaves out the node on which it runs: first `holdfast group move` its "
+               "group to one of those nodes, or take it offline";
     if (code != ERROR_RESOURCE_ONLINE || strcmp(step->method, "resource.dependencies") != 0)
         return NULL;
     return "give what it needs `state = \"online\"`, or take the resource offline first";
