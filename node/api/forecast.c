@@ -4,6 +4,7 @@
 
 #include "base/memory.h"
 #include "groupmgr/rehearse.h"
+#include "node/api/misgivings.h"
 #include "node/api/views_private.h"
 
 /* A group that ran, was starting or had failed before the loss. */
@@ -20,6 +21,7 @@ struct suspect {
 struct suspects {
     struct suspect *all; /* By id. */
     size_t count;
+    struct arena fault_arena; /* Has the latest answer of on_start(). */
 };
 
 struct command forecast_node_down(const struct node *n)
@@ -96,6 +98,14 @@ static void on_change(const struct event *e, uint64_t after_ms, void *data)
         victim->preempted = true;
 }
 
+static const char *on_start(const struct resource *r, void *data)
+{
+    struct suspects *s = data;
+
+    arena_release(&s->fault_arena);
+    return misgiving_of_start(r, &s->fault_arena);
+}
+
 /* Note the waits that the loss has just begun. A turn among thousands of groups is no such wait. */
 static void note_waits(const struct cluster *c, const struct suspects *all)
 {
@@ -125,6 +135,16 @@ static void add_fate(struct fated *f, struct arena *a, struct fated_group g)
     f->count++;
 }
 
+/* Get the fate of a group that does not run in the end. */
+static enum fate fate_of_stopped(const struct group *g, const struct node *owner)
+{
+    if (g->state == GROUP_FAILED && owner->state != NODE_DOWN)
+        return FATE_FAILS;
+    if (!g->persistent_online)
+        return FATE_UNWANTED;
+    return g->priority == 0 ? FATE_UNSTARTED : FATE_STRANDED;
+}
+
 static void judge(const struct cluster *c, const struct suspect *s, struct arena *a,
                   struct forecast *f)
 {
@@ -151,7 +171,7 @@ static void judge(const struct cluster *c, const struct suspect *s, struct arena
         add_fate(&f->fates[FATE_MOVES], a, fated);
     } else if (g->rescue_at_ms == 0 && g->ending_ms == 0) {
         /* A group with one of these times only waits beyond the horizon. */
-        add_fate(&f->fates[g->priority == 0 ? FATE_UNSTARTED : FATE_STRANDED], a, fated);
+        add_fate(&f->fates[fate_of_stopped(g, owner)], a, fated);
     }
 }
 
@@ -159,8 +179,10 @@ void forecast_make(struct cluster *copy, uint32_t id, struct arena *a, struct fo
 {
     const struct node *n = cluster_node(copy, id);
     struct suspects suspects = suspects_list(copy, id);
-    struct rehearsal how = {
-        .commands_max = REHEARSAL_COMMANDS_MAX, .changed = on_change, .data = &suspects};
+    struct rehearsal how = {.commands_max = REHEARSAL_COMMANDS_MAX,
+                            .changed = on_change,
+                            .fault = on_start,
+                            .data = &suspects};
     struct command cmd = forecast_node_down(n);
     struct reply reply;
 
@@ -176,5 +198,6 @@ void forecast_make(struct cluster *copy, uint32_t id, struct arena *a, struct fo
     rehearse(copy, &how, NULL, 0, NULL);
     for (size_t i = 0; i < suspects.count; i++)
         judge(copy, &suspects.all[i], a, ret);
+    arena_release(&suspects.fault_arena);
     free(suspects.all);
 }

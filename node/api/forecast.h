@@ -12,6 +12,8 @@ enum { FORECAST_NAMES_MAX = 8 };
  * started again. */
 enum fate {
     FATE_STRANDED,  /* No node can take the group. */
+    FATE_FAILS,     /* A node takes the group, and its properties rule out a start. */
+    FATE_UNWANTED,  /* The group runs and is wanted Offline, so nothing starts it again. */
     FATE_UNSTARTED, /* A node takes the group and does not start it: Priority 0. */
     FATE_PREEMPTED, /* A group of another node is taken offline to make room. */
     FATE_WAITS,     /* The group waits for a ResiliencyPeriod or a TerminateBudget. */

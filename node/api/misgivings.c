@@ -51,17 +51,21 @@ static const char *rival(const struct cluster *c, const struct command *cmd, con
 
 /* ------------------------------------------------------------------- faults */
 
-/* A resource may get its required properties one by one, so their lack is no fault of a call. */
+/* A resource may get its required properties one by one, so their lack is a fault of a call only
+ * if the resource runs. */
 static const char *wrong_value(const struct command *cmd, const struct type *t,
                                const struct resource *r, struct arena *a)
 {
     char lack[NAME_BYTES_MAX];
 
-    if (t == NULL || t->fault == NULL || cmd->settings.properties.count == 0)
+    if (t == NULL || cmd->settings.properties.count == 0)
         return NULL;
     const struct value after = properties_map(&cmd->settings.properties, r, a);
-    const char *fault =
-        type_check_required(t, &after, lack, sizeof lack) == 0 ? t->fault(t, &after, a) : NULL;
+    bool lacks = type_check_required(t, &after, lack, sizeof lack) != 0;
+    if (lacks && r != NULL && r->state == RESOURCE_ONLINE)
+        return arena_printf(a, "it runs, and cannot come online again after a stop or failover: %s",
+                            lack);
+    const char *fault = !lacks && t->fault != NULL ? t->fault(t, &after, a) : NULL;
     return fault != NULL ? arena_printf(a, "it cannot come online: %s", fault) : NULL;
 }
 

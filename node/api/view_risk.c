@@ -13,6 +13,7 @@ enum danger {
     DANGER_PREEMPTS,
     DANGER_BY_HAND,
     DANGER_STRANDS,
+    DANGER_FAILS,
     DANGER_STOPS_ALL,
 };
 
@@ -34,6 +35,8 @@ static const struct forecast no_forecast;
 
 static enum danger danger_of(const struct forecast *f)
 {
+    if (f->fates[FATE_FAILS].count > 0)
+        return DANGER_FAILS;
     if (f->fates[FATE_STRANDED].count > 0)
         return DANGER_STRANDS;
     if (f->fencing == FORECAST_BY_HAND)
@@ -102,6 +105,11 @@ static const char *stranded_clause(struct arena *a, const struct forecast *f)
     return clause(a, &f->fates[FATE_STRANDED], "has nowhere to go", "have nowhere to go");
 }
 
+static const char *fails_clause(struct arena *a, const struct forecast *f)
+{
+    return clause(a, &f->fates[FATE_FAILS], "cannot start again", "cannot start again");
+}
+
 static const char *preempted_clause(struct arena *a, const struct forecast *f)
 {
     return clause(a, &f->fates[FATE_PREEMPTED], "is stopped to make room",
@@ -147,6 +155,8 @@ static const char *forecast_text(struct arena *a, const struct forecast *f)
     const char *clauses[FATE_COUNT], *text = before[f->fencing];
     unsigned count = 0;
 
+    if (fates[FATE_FAILS].count > 0)
+        clauses[count++] = fails_clause(a, f);
     if (fates[FATE_STRANDED].count > 0)
         clauses[count++] = stranded_clause(a, f);
     if (fates[FATE_MOVES].count > 0)
@@ -158,6 +168,9 @@ static const char *forecast_text(struct arena *a, const struct forecast *f)
     if (fates[FATE_UNSTARTED].count > 0)
         clauses[count++] = clause(a, &fates[FATE_UNSTARTED], "stays offline (Priority 0)",
                                   "stay offline (Priority 0)");
+    if (fates[FATE_UNWANTED].count > 0)
+        clauses[count++] = clause(a, &fates[FATE_UNWANTED], "is not started again (wanted Offline)",
+                                  "are not started again (wanted Offline)");
     if (fates[FATE_RETRIED].count > 0)
         clauses[count++] = clause(a, &fates[FATE_RETRIED], "(Failed) is tried elsewhere",
                                   "(Failed) are tried elsewhere");
@@ -196,7 +209,9 @@ static const char *summary(struct risks *all, enum danger worst)
         f = all->of[i].forecast;
     }
     const char *effect = "everything stops";
-    if (worst == DANGER_STRANDS)
+    if (worst == DANGER_FAILS)
+        effect = count == 1 ? fails_clause(a, f) : "some groups cannot start again";
+    else if (worst == DANGER_STRANDS)
         effect = count == 1 ? stranded_clause(a, f) : "some groups have nowhere to go";
     else if (worst == DANGER_BY_HAND)
         effect = "its groups wait until you confirm that it is off";
@@ -211,6 +226,8 @@ static void write_fated(enum fate fate, const struct fated *f, struct sink *s)
 {
     static const char *const keys[FATE_COUNT][2] = {
         [FATE_STRANDED] = {"stranded", "stranded_count"},
+        [FATE_FAILS] = {"failing", "failing_count"},
+        [FATE_UNWANTED] = {"unwanted", "unwanted_count"},
         [FATE_UNSTARTED] = {"unstarted", "unstarted_count"},
         [FATE_PREEMPTED] = {"preempted", "preempted_count"},
         [FATE_WAITS] = {"waits", "wait_count"},

@@ -268,6 +268,20 @@ def test_networks_may_exchange_their_names(site):
     site.apply(text % (names["127.0.0.0/8"], names[other]))
 
 
+def test_a_plan_tells_what_a_running_resource_would_lose(site):
+    text = '[group.bare]\nstate = "online"\n[group.bare.resource.bare]\ntype = "process"\n'
+    command = 'CommandLine = "exec sleep 1000"\n'
+    site.apply(text + command)
+    owner = site.client.group("bare")["owner"]
+    elsewhere = f'possible = ["{"n2" if owner == "n1" else "n1"}"]'
+    assert "`holdfast group move`" in site.run("plan", "-", text=text + command + elsewhere,
+                                               status=1)
+    assert site.plan(text)["warnings"] == [
+        "resource bare: it runs, and cannot come online again after a stop or failover: "
+        "property CommandLine is not set"]
+    site.run("group", "offline", "bare", "--wait")
+
+
 def test_a_mask_keeps_its_secret(site, tmp_path):
     text = f"""[group.s]\n[group.s.resource.s]\ntype = "process"\nOneShot = true
         CommandLine = 'cat "$CREDENTIALS_DIRECTORY"/* >{tmp_path}/seen'
