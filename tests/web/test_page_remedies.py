@@ -218,3 +218,12 @@ def test_each_remedy_is_one_button_and_its_preview(look):
         tour.doubts_the_groups_of_an_unfenced_node()
         tour.hears_of_a_lost_daemon_while_a_question_hangs()
         tour.client.close()
+
+
+def test_the_note_of_a_drain_tells_of_a_group_that_has_failed_on_its_way():
+    with WebCluster() as cluster, Browser(DESK) as page:
+        tour = Remedies(cluster, page)
+        tour.change("resource.set", name="nginx", properties={"FailOnline": 1, "RestartAction": 0})
+        page.press("Drain…", within=card("n1"))
+        tour.confirm("Drain n1 for maintenance", outcome="n1 is drained, but mind web n1 →")
+        tour.client.close()

@@ -8,7 +8,7 @@ import { shown, shownGroup } from './shown.js';
 import { redraw } from './state.js';
 
 /**
- * @typedef {{mark: Mark, text: string, group?: string, doneMs?: number}} Progress
+ * @typedef {{mark: Mark, text: string, group?: string, doneMs?: number, drained?: string}} Progress
  * @typedef {Progress & {id: number, title: string, warning?: string}} Outcome
  */
 
@@ -45,8 +45,10 @@ async function drainProgress(name) {
 
     if (drain === 'in-progress')
         return { mark: 'busy', text: `Under way: ${left}` };
-    if (drain === 'completed')
-        return { mark: 'ok', text: `Done: ${name} is drained. Resume it when the work is over` };
+    if (drain === 'completed') {
+        const text = `Done: ${name} is drained. Resume it when the work is over`;
+        return { mark: 'ok', text, drained: name };
+    }
     return { mark: 'critical', text: `The drain has not succeeded: ${left}` };
 }
 
@@ -74,12 +76,29 @@ async function progress({ method, params }, { code, index }) {
 }
 
 /**
+ * A drain is complete when its groups have left. Its story tells how they have fared since.
+ * @type {(outcome: Outcome) => Outcome}
+ */
+function afterDrain(outcome) {
+    const story = shown().stories?.find(
+        ({ kind, name }) => kind === 'node-drained' && name === outcome.drained);
+    const worst = story?.effects?.[0];
+
+    if (worst?.mark !== 'critical' && worst?.mark !== 'warning')
+        return outcome;
+    const text = `${outcome.drained} is drained, but mind ${worst.group} ${worst.text}`;
+    return { ...outcome, mark: worst.mark, text };
+}
+
+/**
  * Good news of a group lasts only until the group changes again, or the majority is lost.
  * @type {(outcome: Outcome) => Outcome}
  */
 function current(outcome) {
     const { doneMs } = outcome, now = doneMs && shownGroup(outcome.group);
 
+    if (outcome.drained)
+        return afterDrain(outcome);
     if (!now || (shown().quorum !== false && now.group.mark !== 'unknown' &&
             (now.group.since_ms ?? 0) <= doneMs))
         return outcome;
