@@ -12,7 +12,11 @@
 #include "node/peers.h"
 #include "node/replica.h"
 
-enum { TELL_MS = 1000, TEXT_BYTES_MAX = EXPOSURE_TEXT_BYTES_MAX };
+enum {
+    TELL_MS = 1000,
+    MISSED_AFTER_LOOKS = 10, /* A daemon that restarts is connected again sooner. */
+    TEXT_BYTES_MAX = EXPOSURE_TEXT_BYTES_MAX,
+};
 
 struct said {
     uint32_t id; /* 0: this entry is free. */
@@ -21,7 +25,10 @@ struct said {
     char trouble[TEXT_BYTES_MAX + 1];
     char last_word[TEXT_BYTES_MAX + 1];
     bool old_monitor;
+    uint32_t misses[NODES_MAX]; /* Ids. */
+    unsigned miss_count;
     uint64_t told; /* The version that node `id` was told over its connection; 0: none. */
+    unsigned vain_looks; /* Looks in a row at which node `id` was up, and not connected. */
 };
 
 struct exposure {
@@ -31,7 +38,8 @@ struct exposure {
     char *own;        /* NULL: this node has never had anything to say. */
     bool old_monitor; /* This node's monitor is from before an upgrade. */
     char *troubles[TROUBLE_KINDS]; /* NULL: none. */
-    uint64_t version; /* Changes with any of the three above. */
+    uint64_t version;              /* Changes with any of this node's remarks. */
+    uint64_t looked_ms;            /* The cluster's time at the last look for missed nodes. */
     uv_timer_t timer;
     struct said said[NODES_MAX + 1]; /* In no order. */
 };
@@ -64,7 +72,26 @@ static const char *own_trouble(const struct exposure *e)
     return NULL;
 }
 
-static void tell(const struct exposure *e, struct said *s, uint64_t incarnation)
+static bool is_missed(const struct said *s)
+{
+    return s->vain_looks >= MISSED_AFTER_LOOKS;
+}
+
+static void write_misses(struct exposure *e, struct sink *s)
+{
+    const struct cluster *c = replica_cluster(e->replica);
+    const char *names[NODES_MAX];
+    unsigned count = 0;
+
+    for (const struct node *n = NULL; (n = cluster_next_node(c, n)) != NULL;)
+        if (n->id != e->self && is_missed(find(e, n->id)))
+            names[count++] = n->name;
+    sink_kv_array(s, "misses", count);
+    for (unsigned i = 0; i < count; i++)
+        sink_str(s, names[i]);
+}
+
+static void tell(struct exposure *e, struct said *s, uint64_t incarnation)
 {
     struct rpc_conn *conn = peers_get(e->peers, s->id);
     struct bytes params = BYTES_INIT;
@@ -73,26 +100,62 @@ static void tell(const struct exposure *e, struct said *s, uint64_t incarnation)
     if (conn == NULL || s->told == e->version + incarnation)
         return;
     msgpack_sink_init(&m, &params);
-    sink_map(&m.sink, 4);
+    sink_map(&m.sink, 5);
     sink_kv_uint(&m.sink, "incarnation", incarnation);
     sink_kv_str(&m.sink, "text", e->own);
     sink_kv_bool(&m.sink, "old_monitor", e->old_monitor);
     sink_kv_str(&m.sink, "trouble", own_trouble(e) != NULL ? own_trouble(e) : "");
+    write_misses(e, &m.sink);
     rpc_notify(conn, "peer.exposed", &params);
     bytes_release(&params);
     s->told = e->version + incarnation;
 }
 
-/* Tell all other nodes what they have not been told. */
-static void exposure_on_timer(uv_timer_t *timer)
+static void note_change(struct exposure *e)
 {
-    struct exposure *e = timer->data;
+    if (e->own == NULL)
+        e->own = xstrdup("");
+    e->version += UINT64_C(1) << 32;
+}
+
+/* A look counts only if the state has moved on since the last one: a node that is cut off takes all
+ * others for up. */
+static void look_for_missed(struct exposure *e)
+{
+    const struct cluster *c = replica_cluster(e->replica);
+    bool counts = cluster_now_ms(c) != e->looked_ms;
+
+    e->looked_ms = cluster_now_ms(c);
+    for (const struct node *n = NULL; (n = cluster_next_node(c, n)) != NULL;) {
+        if (n->id == e->self)
+            continue;
+        struct said *s = find(e, n->id);
+        bool was_missed = is_missed(s);
+
+        if (n->state == NODE_DOWN || peers_get(e->peers, n->id) != NULL)
+            s->vain_looks = 0;
+        else if (counts && !was_missed)
+            s->vain_looks++;
+        if (is_missed(s) != was_missed)
+            note_change(e);
+    }
+}
+
+/* Tell all other nodes what they have not been told. */
+static void tell_all(struct exposure *e)
+{
     const struct cluster *c = replica_cluster(e->replica);
     const struct node *self = cluster_node(c, e->self), *n = NULL;
 
-    while (self != NULL && (n = cluster_next_node(c, n)) != NULL)
+    while (self != NULL && e->own != NULL && (n = cluster_next_node(c, n)) != NULL)
         if (n->id != e->self)
             tell(e, find(e, n->id), self->incarnation);
+}
+
+static void exposure_on_timer(uv_timer_t *timer)
+{
+    look_for_missed(timer->data);
+    tell_all(timer->data);
 }
 
 struct exposure *exposure_open(uv_loop_t *loop, struct replica *replica, struct peers *peers,
@@ -105,12 +168,13 @@ struct exposure *exposure_open(uv_loop_t *loop, struct replica *replica, struct 
     e->self = self;
     uv_timer_init(loop, &e->timer);
     e->timer.data = e;
+    uv_timer_start(&e->timer, exposure_on_timer, TELL_MS, TELL_MS);
     return e;
 }
 
 static void tell_all_soon(struct exposure *e)
 {
-    e->version += UINT64_C(1) << 32;
+    note_change(e);
     uv_timer_start(&e->timer, exposure_on_timer, 0, TELL_MS);
 }
 
@@ -136,8 +200,6 @@ void exposure_set_trouble(struct exposure *e, enum trouble_kind kind, const char
         return;
     free(*trouble);
     *trouble = xstrdup(text);
-    if (e->own == NULL)
-        e->own = xstrdup("");
     tell_all_soon(e);
 }
 
@@ -146,6 +208,18 @@ void exposure_on_connected(struct exposure *e, uint32_t id)
     for (unsigned i = 0; i <= NODES_MAX; i++)
         if (e->said[i].id == id)
             e->said[i].told = 0;
+}
+
+static void read_misses(const struct cluster *c, const struct value *names, struct said *s)
+{
+    s->miss_count = 0;
+    for (uint32_t i = 0; names != NULL && i < names->len && i < NODES_MAX; i++) {
+        const struct value *name = &names->items[i];
+        const struct node *n = name->type == VALUE_STR ? cluster_node_by_name(c, name->str) : NULL;
+
+        if (n != NULL)
+            s->misses[s->miss_count++] = n->id;
+    }
 }
 
 void exposure_on_remarks(struct exposure *e, uint32_t id, const struct value *params)
@@ -164,6 +238,7 @@ void exposure_on_remarks(struct exposure *e, uint32_t id, const struct value *pa
     value_get_bool(params, "old_monitor", &s->old_monitor);
     value_get_str(params, "trouble", TEXT_BYTES_MAX, &trouble);
     snprintf(s->trouble, sizeof s->trouble, "%s", trouble);
+    read_misses(replica_cluster(e->replica), value_get_array(params, "misses"), s);
 }
 
 void exposure_on_last_word(struct exposure *e, uint32_t id, const char *text)
@@ -178,6 +253,7 @@ void exposure_on_last_word(struct exposure *e, uint32_t id, const char *text)
         s->incarnation = n->incarnation;
         s->text[0] = s->trouble[0] = '\0';
         s->old_monitor = false;
+        s->miss_count = 0;
     }
     snprintf(s->last_word, sizeof s->last_word, "%s", text);
     /* A long text may have been cut inside a character. */
@@ -187,9 +263,12 @@ void exposure_on_last_word(struct exposure *e, uint32_t id, const char *text)
 
 void exposure_on_hello(struct exposure *e, uint32_t id)
 {
-    for (unsigned i = 0; i <= NODES_MAX; i++)
-        if (e->said[i].id == id)
-            e->said[i].last_word[0] = '\0';
+    for (unsigned i = 0; i <= NODES_MAX; i++) {
+        if (e->said[i].id != id)
+            continue;
+        e->said[i].last_word[0] = '\0';
+        e->said[i].miss_count = 0;
+    }
 }
 
 /* Return the entry of `n` if it is of the node's present incarnation; else NULL. */
@@ -229,6 +308,20 @@ const char *exposure_trouble_of(const struct exposure *e, const struct node *n)
     if (said != NULL && said->last_word[0] != '\0' && n->state == NODE_DOWN)
         return said->last_word;
     return said != NULL && said->trouble[0] != '\0' ? said->trouble : NULL;
+}
+
+bool exposure_misses(const struct exposure *e, const struct node *n, const struct node *other)
+{
+    if (e == NULL || n->state == NODE_DOWN || other->state == NODE_DOWN)
+        return false;
+    for (const struct said *s = e->said; n->id == e->self && s <= &e->said[NODES_MAX]; s++)
+        if (s->id == other->id)
+            return is_missed(s);
+    const struct said *said = n->id != e->self ? said_by(e, n) : NULL;
+    for (unsigned i = 0; said != NULL && i < said->miss_count; i++)
+        if (said->misses[i] == other->id)
+            return true;
+    return false;
 }
 
 void exposure_close(struct exposure *e)

@@ -1,13 +1,14 @@
-/* Remarks of nodes about themselves, for people. A node tells three things. First, whether its
+/* Remarks of nodes about themselves, for people. A node tells four things. First, whether its
  * services would run on if all its Holdfast processes were killed at once
  * (resources/run/pid_namespace.h). Second, whether its monitor is older than its daemon, because an
- * upgrade replaced only the daemon. Third, what keeps it from coming up or from working. No
+ * upgrade replaced only the daemon. Third, what keeps it from coming up or from working. Fourth,
+ * which nodes it misses: they are up, but it has had no connection to them for ten seconds. No
  * decision depends on the remarks, so they are not part of the state.
  *
- *   peer.exposed  {incarnation, text, old_monitor, trouble}   notification to each other node;
- *                                                             "" in `text`: services do not run on,
- *                                                             "" in `trouble`: there is none
- *   peer.trouble  {text}                                      why a daemon that ends does so
+ *   peer.exposed  {incarnation, text, old_monitor,   notification to each other node;
+ *                  trouble, misses: [name]}          "" in `text`: services do not run on,
+ *                                                    "" in `trouble`: there is none
+ *   peer.trouble  {text}                             why a daemon that ends does so
  *
  * A node that has nothing to say sends nothing. Loop thread. */
 #ifndef HOLDFAST_NODE_EXPOSURE_H
@@ -50,13 +51,15 @@ void exposure_on_connected(struct exposure *e, uint32_t id);
 void exposure_on_remarks(struct exposure *e, uint32_t id, const struct value *params);
 /* The daemon of node `id` has ended, or was refused, and `text` is the reason. */
 void exposure_on_last_word(struct exposure *e, uint32_t id, const char *text);
-/* A daemon of node `id` runs: forget why the former one ended. */
+/* A daemon of node `id` runs: forget why the former one ended, and whom it missed. */
 void exposure_on_hello(struct exposure *e, uint32_t id);
 /* Get the remarks of `n` in its present incarnation; NULL or false: none. Borrowed until the next
  * turn of the loop. */
 const char *exposure_of(const struct exposure *e, const struct node *n);
 bool exposure_has_old_monitor(const struct exposure *e, const struct node *n);
 const char *exposure_trouble_of(const struct exposure *e, const struct node *n);
+/* Return whether `n` and `other` are up, and `n` says that it misses `other`. */
+bool exposure_misses(const struct exposure *e, const struct node *n, const struct node *other);
 void exposure_close(struct exposure *e);
 void exposure_free(struct exposure *e); /* Call it once the loop has run. */
 

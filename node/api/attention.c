@@ -33,6 +33,7 @@ static const struct attention_kind_info kinds[ATTENTION_KIND_COUNT] = {
     KIND(NODE_DEVIANT, "node-deviant", WARNING, NODE),
     KIND(NODE_REFUSED, "node-refused", WARNING, NODE),
     KIND(NODE_TROUBLE, "node-trouble", WARNING, NODE),
+    KIND(NODES_APART, "nodes-apart", WARNING, NODE),
     KIND(NODE_DISK, "node-disk", WARNING, NODE),
     KIND(NODE_AIO, "node-aio", WARNING, NODE),
     KIND(NODE_QUARANTINED, "node-quarantined", WARNING, NODE),

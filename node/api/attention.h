@@ -34,6 +34,7 @@ enum attention_kind {
     ATTENTION_NODE_DEVIANT,
     ATTENTION_NODE_REFUSED,
     ATTENTION_NODE_TROUBLE,
+    ATTENTION_NODES_APART,
     ATTENTION_NODE_DISK,
     ATTENTION_NODE_AIO,
     ATTENTION_NODE_QUARANTINED,
@@ -76,6 +77,7 @@ struct member_facts {
     const char *refuses;           /* Why it refuses the answering node. */
     const char *refused;           /* Why a start on its data folder was refused. */
     const char *trouble, *exposed; /* Its remarks: exposure.h. */
+    const char *misses;            /* The first node that is up, and that it does not reach. */
     const char *aio;               /* aio_room_warning(). */
     uint64_t certificate_until_ms; /* 0: none, or not known. */
 };
@@ -85,6 +87,7 @@ struct attention_facts {
     struct cluster *cluster; /* Only read. */
     uint64_t now_ms;         /* Wall-clock time. */
     bool quorum;
+    bool stalled;      /* The reason for no quorum is majority_is_stalled(). */
     uint64_t as_of_ms; /* When the last entry came; 0: none since this node was started. */
     bool has_data;     /* This node's log is not empty. */
     const char *read_only, *copies_differ, *open_at; /* As in cluster.status. */

@@ -9,6 +9,18 @@ static bool is_refused(const struct attention_facts *facts)
     return false;
 }
 
+static void find_stall(const struct finder *f)
+{
+    struct attention_item *item = attention_add(f, ATTENTION_NO_QUORUM, NULL);
+
+    item->since_ms = f->facts->as_of_ms;
+    item->title = "No majority of the nodes writes the log";
+    item->text = "no quorum: there is a leader, but no majority writes what it sends";
+    item->detail = "There is a leader, but no lease is renewed, so no service may run";
+    item->does = "ends the services, and starts them again when a majority writes";
+    item->advice = "look for hanging or full disks below the data folders of the voters";
+}
+
 static void find_no_quorum(const struct finder *f)
 {
     const struct attention_facts *facts = f->facts;
@@ -156,6 +168,8 @@ void attention_of_cluster(const struct finder *f)
 
     if (facts->quorum)
         find_no_reserve(f);
+    else if (facts->stalled)
+        find_stall(f);
     else
         find_no_quorum(f);
     if (facts->read_only != NULL)

@@ -81,6 +81,31 @@ static void find_exposed(const struct finder *f)
         arena_printf(f->a, "`holdfast why %s` tells the reason and the remedy", names.first[0]);
 }
 
+/* One item names all nodes that miss another one, since one broken link concerns both its ends. */
+static void find_apart(const struct finder *f)
+{
+    const struct member_facts *first = NULL;
+    struct attention_names names = {0};
+
+    for (unsigned i = 0; i < f->facts->member_count; i++) {
+        const struct member_facts *m = &f->facts->members[i];
+
+        if (m->misses == NULL)
+            continue;
+        first = first != NULL ? first : m;
+        attention_names_add(&names, m->name);
+    }
+    if (first == NULL || !f->facts->quorum)
+        return;
+    struct attention_item *item = attention_add(f, ATTENTION_NODES_APART, NULL);
+    item->names = names;
+    item->text = arena_printf(f->a,
+                              "node %s does not reach %s, although both are up: they can neither "
+                              "elect nor follow each other",
+                              first->name, first->misses);
+    item->advice = "mend the routes and firewalls between them: each node must reach each other";
+}
+
 /* ----------------------------------------------------------------- by the state */
 
 /* The node has to join anew, because its data is lost or from a former epoch. */
@@ -356,5 +381,6 @@ void attention_of_nodes(const struct finder *f)
         find_quarantine(f, m, n);
         find_fencing(f, m, n);
     }
+    find_apart(f);
     find_exposed(f);
 }

@@ -32,6 +32,7 @@ static const struct {
     [ATTENTION_NODE_DEVIANT] = {"@ had a wrong copy of the state", NULL},
     [ATTENTION_NODE_REFUSED] = {"@ was not let in", NULL},
     [ATTENTION_NODE_TROUBLE] = {"@ cannot do its work", NULL},
+    [ATTENTION_NODES_APART] = {"@ does not reach all others", "@ do not reach all others"},
     [ATTENTION_NODE_DISK] = {"The disk of @ is full or slow", NULL},
     [ATTENTION_NODE_AIO] = {"@ is short of asynchronous I/O", NULL},
     [ATTENTION_NODE_QUARANTINED] = {"@ is in quarantine", NULL},

@@ -9,6 +9,7 @@
 #include "net/msgpack.h"
 #include "node/api/attention.h"
 #include "node/api/handlers.h"
+#include "node/api/majority.h"
 #include "node/api/private.h"
 #include "node/api/standing.h"
 #include "node/api/views_private.h"
@@ -163,7 +164,7 @@ static void write_cluster(const struct api *a, const struct view *v, struct sink
     unsigned voters, voters_up;
     char text[256];
 
-    view_count_voters(v, 0, &voters, &voters_up);
+    majority_count_voters(v, &voters, &voters_up);
     sink_kv_bool(s, "read_only", space_is_lacking(v->cluster, v->consensus, text, sizeof text));
     sink_kv_uint(s, "voters", voters);
     sink_kv_uint(s, "voters_up", voters_up);
@@ -223,7 +224,7 @@ void serve_metrics(const struct request *r)
     const struct api *a = r->api;
     const struct view v = api_view(a, replica_cluster(a->config.replica));
     uint64_t after = value_number(r->params, "after");
-    bool quorum = consensus_leader(v.consensus) != 0, first = after == 0;
+    bool quorum = majority_stands(&v), first = after == 0;
     /* A daemon that still reads its log would show the past as the present. */
     bool current = quorum && replica_is_live(v.replica);
     struct bytes result = BYTES_INIT;

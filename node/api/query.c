@@ -11,6 +11,7 @@
 #include "net/msgpack.h"
 #include "node/api/handlers.h"
 #include "node/api/limits.h"
+#include "node/api/majority.h"
 #include "node/api/private.h"
 #include "node/api/query.h"
 #include "node/api/rights.h"
@@ -156,13 +157,13 @@ uint32_t answer_events(const struct query *q, const struct view *v, struct sink 
 
 uint32_t answer_stories(const struct query *q, const struct view *v, struct sink *s)
 {
-    view_stories(v, consensus_leader(v->consensus) != 0, q->before, q->limit, s);
+    view_stories(v, majority_stands(v), q->before, q->limit, s);
     return 0;
 }
 
 uint32_t answer_story(const struct query *q, const struct view *v, struct sink *s)
 {
-    return view_story(v, consensus_leader(v->consensus) != 0, q->id, s) ? 0 : ERROR_NOT_FOUND;
+    return view_story(v, majority_stands(v), q->id, s) ? 0 : ERROR_NOT_FOUND;
 }
 
 uint32_t answer_settings(const struct query *q, const struct view *v, struct sink *s)

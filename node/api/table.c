@@ -239,7 +239,7 @@ static const struct method methods[] = {
          INTEGER("position"), INTEGER("lease_ms")),
     CALL("peer.digest", MEMBER, TELLS, HEAR(digest), INTEGER("position"), INTEGER("digest")),
     CALL("peer.exposed", MEMBER, TELLS, HEAR(exposed), INTEGER("incarnation"), TEXT("text"),
-         BOOL("old_monitor"), TEXT("trouble")),
+         BOOL("old_monitor"), TEXT("trouble"), TEXTS("misses")),
     CALL("peer.listed", MEMBER, TELLS, HEAR(listed), TEXT("keys")),
     CALL("peer.majority_ends", MEMBER, TELLS, HEAR(majority_ends)),
 };

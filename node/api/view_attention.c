@@ -4,6 +4,7 @@
 #include "consensus/consensus.h"
 #include "node/aio_room.h"
 #include "node/api/attention.h"
+#include "node/api/majority.h"
 #include "node/api/views_private.h"
 #include "node/exposure.h"
 #include "node/peers.h"
@@ -33,6 +34,9 @@ static struct member_facts facts_of_member(const struct view *v, uint32_t id, st
         m.refused = view_node_refused(v, n);
         m.trouble = exposure_trouble_of(v->exposure, n);
         m.exposed = exposure_of(v->exposure, n);
+        for (const struct node *o = NULL; (o = cluster_next_node(v->cluster, o)) != NULL;)
+            if (m.misses == NULL && exposure_misses(v->exposure, n, o))
+                m.misses = o->name;
     }
     return m;
 }
@@ -83,7 +87,8 @@ static struct attention_facts gather(const struct view *v, uint64_t now_ms, stru
     struct attention_facts facts = {
         .cluster = v->cluster,
         .now_ms = now_ms,
-        .quorum = consensus_leader(v->consensus) != 0,
+        .quorum = majority_stands(v),
+        .stalled = majority_is_stalled(v),
         .as_of_ms = view_copy_as_of_ms(v),
         .has_data = view_copy_has_data(v),
         .read_only = space_is_lacking(v->cluster, v->consensus, lack, TEXT_BYTES) ? lack : NULL,

@@ -3,6 +3,7 @@
 #include "base/bytes.h"
 #include "base/duration.h"
 #include "consensus/consensus.h"
+#include "node/api/majority.h"
 
 enum { NAMED_MAX = 3 }; /* Names in one clause of a text. */
 
@@ -46,10 +47,7 @@ static enum danger danger_of(const struct forecast *f)
 
 static void gather(const struct view *v, const struct forecasts *f, struct risks *ret)
 {
-    unsigned voters, up;
-
-    view_count_voters(v, 0, &voters, &up);
-    ret->quorum = consensus_leader(v->consensus) != 0;
+    ret->quorum = majority_stands(v);
     for (const struct node *n = cluster_next_node(v->cluster, NULL); n != NULL;
          n = cluster_next_node(v->cluster, n)) {
         struct node_risk *r = &ret->of[ret->count++];
@@ -59,7 +57,7 @@ static void gather(const struct view *v, const struct forecasts *f, struct risks
         if (!r->stands)
             continue;
         if (consensus_role_of(v->consensus, n->id, &role) && role == CONSENSUS_VOTER &&
-            up - 1 <= voters / 2) {
+            !majority_outlives(v, UINT64_C(1) << (r - ret->of))) {
             r->danger = DANGER_STOPS_ALL;
             continue;
         }

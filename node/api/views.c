@@ -5,6 +5,7 @@
 #include "consensus/consensus.h"
 #include "net/tls_own.h"
 #include "node/aio_room.h"
+#include "node/api/majority.h"
 #include "node/api/staying.h"
 #include "node/api/views_private.h"
 #include "node/config.h"
@@ -256,22 +257,6 @@ static void view_maintenance(const struct view *v, struct sink *s)
                 sink_str(s, g->resources[i]->name);
 }
 
-void view_count_voters(const struct view *v, uint64_t down, unsigned *ret_all, unsigned *ret_up)
-{
-    struct consensus_server server;
-    enum consensus_role role;
-    const struct node *n;
-
-    *ret_all = *ret_up = 0;
-    for (unsigned i = 0; consensus_server_at(v->consensus, i, &server); i++)
-        *ret_all += server.role == CONSENSUS_VOTER;
-    for (n = cluster_next_node(v->cluster, NULL); n != NULL; n = cluster_next_node(v->cluster, n)) {
-        *ret_up += n->state != NODE_DOWN && (down & 1) == 0 &&
-                   consensus_role_of(v->consensus, n->id, &role) && role == CONSENSUS_VOTER;
-        down >>= 1;
-    }
-}
-
 /* Write the members that answer this node, but refuse it, each with its reason. */
 static void view_refused_by(const struct view *v, struct sink *s)
 {
@@ -322,7 +307,7 @@ void view_status(const struct view *v, struct sink *s)
     char text[256];
     bool lacking = space_is_lacking(v->cluster, v->consensus, text, sizeof text);
 
-    view_count_voters(v, 0, &voters, &voters_up);
+    majority_count_voters(v, &voters, &voters_up);
     sink_map(s, 21);
     view_level(v, s);
     view_security(v, s);
@@ -337,7 +322,7 @@ void view_status(const struct view *v, struct sink *s)
     sink_kv_str(s, "leader", view_node_name(v, leader));
     sink_kv_uint(s, "term", consensus_term(v->consensus));
     sink_kv_uint(s, "index", cluster_index(v->cluster));
-    sink_kv_bool(s, "quorum", leader != 0);
+    sink_kv_bool(s, "quorum", majority_stands(v));
     sink_kv_str(s, "read_only", lacking ? text : NULL);
     sink_kv_str(s, "copies_differ", v->replica != NULL ? replica_split(v->replica) : NULL);
     sink_str(s, "nodes");

@@ -14,6 +14,7 @@ struct keyring;
 struct loop_gap;
 struct marks;
 struct peers;
+struct pulse;
 struct replica;
 struct exposure;
 struct type;
@@ -27,6 +28,7 @@ struct view {
     uint32_t self;
     const struct config *config;
     const struct replica *replica;
+    const struct pulse *pulse;
     const struct exposure *exposure;
     const struct marks *marks;
     const struct loop_gap *gap;
@@ -106,10 +108,6 @@ void view_overview(const struct view *v, uint64_t now_ms, struct sink *s);
 void view_stories(const struct view *v, bool quorum, uint64_t before, uint32_t limit,
                   struct sink *s);
 bool view_story(const struct view *v, bool quorum, uint64_t id, struct sink *s);
-/* Count all voters, and the voters that are up. A voter that the state does not know counts as not
- * up: it has never been up, or it was evicted and votes only until other nodes can. `down` marks
- * further nodes to treat as down, one bit per node in the order of cluster_next_node(). */
-void view_count_voters(const struct view *v, uint64_t down, unsigned *ret_all, unsigned *ret_up);
 /* Write the built-in types, and in brief the members of families that any node has. */
 void view_types(const struct view *v, struct sink *s);
 void view_type(const struct view *v, const struct type *t, struct sink *s);

@@ -23,6 +23,7 @@
 #include "node/api/forecast.h"
 #include "node/api/handlers.h"
 #include "node/api/held.h"
+#include "node/api/majority.h"
 #include "node/api/private.h"
 #include "node/api/rights.h"
 #include "node/api/state_copy.h"
@@ -93,20 +94,6 @@ uint32_t build_node_down(struct building *b)
     }
     b->cmd = forecast_node_down(n);
     return 0;
-}
-
-/* Return whether a majority of the voters would be left. The state machine knows nothing of
- * majorities, and without a majority nothing that the rehearsal shows would happen. */
-static bool keeps_quorum(const struct whatif *w)
-{
-    struct view v = api_view(w->api, replica_cluster(w->api->config.replica));
-    unsigned voters, left;
-
-    /* A majority has just answered, even if the state does not have all its nodes as up yet. */
-    if (w->down == 0 && consensus_leader(v.consensus) != 0)
-        return true;
-    view_count_voters(&v, w->down, &voters, &left);
-    return left > voters / 2;
 }
 
 static void note_down(struct whatif *w, uint32_t id)
@@ -244,8 +231,11 @@ static void whatif_begin(uv_work_t *work, int status)
         return;
     }
     loop_gap_note(a->config.gap, "copying this process for a rehearsal");
-    w->quorum = keeps_quorum(w);
-    w->outdated = consensus_leader(api_view(a, replica_cluster(a->config.replica)).consensus) == 0;
+    const struct view v = api_view(a, replica_cluster(a->config.replica));
+    /* The state machine knows nothing of majorities. With no node taken down, the majority that has
+     * just answered counts, even if the state does not have all its nodes as up yet. */
+    w->quorum = (w->down == 0 && majority_stands(&v)) || majority_outlives(&v, w->down);
+    w->outdated = !majority_stands(&v);
     state_copy_take(&w->state, a->config.replica);
     if (uv_queue_work(a->config.loop, work, whatif_play, played) != 0)
         abort(); /* Fails only if it is given no function. */

@@ -9,6 +9,7 @@ import uuid
 import pytest
 
 from harness import Client, Cluster, Refused, wait_for
+from test_faults import ask, cluster_of
 
 
 def risk(client):
@@ -119,6 +120,26 @@ def test_waits_are_told_and_only_a_change_makes_a_new_forecast(c):
         assert risk(client)[0]["text"] == "If n1 fails now, bare cannot start again."
         client.change("group.set", name="bare", persistent=False)
         assert risk(client)[1]["n1"]["text"] == "bare is not started again (wanted Offline)"
+
+
+@pytest.mark.skipif(not os.environ.get("HOLDFAST_TEST_LONG"), reason="long: make test-web")
+@pytest.mark.skipif(os.geteuid() != 0, reason="needs root for network namespaces")
+def test_followers_that_do_not_reach_each_other_cannot_do_without_the_leader():
+    def apart(node):
+        items = ask(c, node, "cluster.attention")["items"]
+        return [item["names"] for item in items if item["kind"] == "nodes-apart"]
+
+    with cluster_of("netns") as c:
+        leader = wait_for(lambda: ask(c, "n1", "cluster.status")["leader"])
+        first, second = (n for n in c.names if n != leader)
+        c.partition([first], [second])
+        for node in c.names:
+            wait_for(lambda node=node: apart(node), 60)
+        wait_for(lambda: apart(leader) == [[first, second]])
+        assert ask(c, leader, "cluster.risk")["text"] == f"If {leader} fails now, everything stops."
+        c.heal()
+        wait_for(lambda: not any(apart(node) for node in c.names))
+        assert not any(node["stops_all"] for node in ask(c, leader, "cluster.risk")["nodes"])
 
 
 def processor_seconds(pid):

@@ -177,6 +177,14 @@ Test(attention, a_node_says_its_trouble_better_than_the_state)
     care_expect(&t, "node-aio:1", "node a: allow more");
 }
 
+Test(attention, both_ends_of_a_broken_link_are_one_item)
+{
+    t.members[0].misses = "b";
+    t.members[1].misses = "a";
+    care_expect_keys(&t, "nodes-apart");
+    expect_advice("nodes-apart", "node a does not reach b", "mend the routes");
+}
+
 Test(attention, a_drain_ends_in_a_pause_or_fails)
 {
     care_group(&t, "g", NULL, 0);
