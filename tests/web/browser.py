@@ -34,7 +34,8 @@ PHONE, PHONE_DARK = Look(390, 844, "light"), Look(390, 844, "dark")
 DIALOG = "dialog:last-of-type"
 PATIENCE_S = 90
 FLAGS = ["--headless", "--disable-gpu", "--disable-quic", "--no-first-run", "--disable-sync",
-         "--disable-background-networking", "--disable-component-update", "--no-proxy-server"]
+         "--disable-background-networking", "--disable-component-update", "--no-proxy-server",
+         "--host-resolver-rules=MAP n1.test 127.0.0.1, MAP n2.test 127.0.0.2"]
 
 # The page changes while it is used, so an element may be gone or covered a moment after it was
 # found.

@@ -292,3 +292,17 @@ def test_a_group_shows_its_start_order_and_the_log_of_its_service_under_any_name
         client.change("resource.delete", name=name)
     client.change("group.delete", name="..")
     client.close()
+
+
+@pytest.mark.skipif(not os.environ.get("HOLDFAST_TEST_LONG"), reason="long: make test-web")
+def test_a_page_that_has_lost_its_node_leads_to_that_of_another(page):
+    with WebCluster(3) as three, Web(three, "n1", hosts="n1.test") as first, \
+            Web(three, "n2", hosts="n2.test", listen=f"127.0.0.2:{first.port}"):
+        page.driver.get(f"https://n1.test:{first.port}/")
+        page.wait_text("3 of 3 nodes up", "as n1 sees it")
+        first.stop()
+        page.wait_text("This page has lost its connection to n1", "The other nodes: n2, n3")
+        page.driver.find_element("link text", "n2").click()
+        page.wait_text("3 of 3 nodes up", "as n2 sees it")
+        page.driver.get("about:blank")
+        page.errors()  # The requests that n1 did not answer.

@@ -93,8 +93,7 @@ const ACTIONS = {
         means: p => `${p.name} takes no groups until somebody resumes it. It keeps its vote.`,
         options: [{
             flag: 1,
-            text: 'Keep a group here if it is locked, or fails on the next node. Otherwise it ' +
-                'moves in spite of its lock, or fails over further',
+            text: 'Keep a group here if it is locked, or if it fails to start on the other node',
             words: ['--remain'],
         }],
     },

@@ -15,7 +15,11 @@ const PATIENCE_MS = 8000;
 const fetchRisk = oneAtATime(async () => {
     if (!isLive() || document.hidden)
         return;
-    state.risk = await read('/risk').catch(error => ({ text: problemOf(error).message }));
+    const nodesUp = state.overview?.counts?.nodes_up;
+    const risk = await read('/risk').catch(error => ({ text: problemOf(error).message }));
+
+    if (nodesUp === state.overview?.counts?.nodes_up)
+        state.risk = risk;
     redraw();
 }, 3);
 

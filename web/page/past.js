@@ -1,5 +1,5 @@
-// The page as it was. The moment stands in the address, as #at=MILLISECONDS, so a link shows it to
-// a colleague, and the browser's Back leads to the present.
+// The page as it was. The moment stands in the address, as #at=MILLISECONDS or in ISO 8601, so a
+// link shows it to a colleague, and the browser's Back leads to the present.
 import { problemOf, read } from './api.js';
 import { localTime, presentMs, timeOfDay } from './clock.js';
 import { closeDialogs } from './dialog.js';
@@ -35,7 +35,8 @@ async function readStories() {
 
 /** Takes the moment from the address. The node refuses one that it cannot show. */
 export function readMoment() {
-    const asked = Number(new URLSearchParams(location.hash.slice(1)).get('at'));
+    const text = new URLSearchParams(location.hash.slice(1)).get('at') ?? '';
+    const asked = text.includes('T') ? Date.parse(text) : Number(text);
     const atMs = asked > 0 && asked < YEAR_10000_MS ? Math.round(asked) : null;
 
     if (atMs !== null && state.atMs === null) {
@@ -46,8 +47,8 @@ export function readMoment() {
     }
     if (atMs !== null && atMs > span.toMs)
         span.toMs = presentMs();
-    // The past must not be taken for the present while the answer is on its way.
-    if (atMs === null && state.atMs !== null)
+    // Past and present must not be taken for each other while the answer is on its way.
+    if ((atMs === null) !== (state.atMs === null))
         state.overview = null;
     state.atMs = atMs;
     redraw();
