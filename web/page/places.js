@@ -4,7 +4,7 @@ import { h } from './dom.js';
 import { groupsView } from './groups.js';
 import { button, counted, mark, note, prose } from './parts.js';
 import { showNodeLoss } from './rehearsal.js';
-import { isLive, state } from './state.js';
+import { isLive, redraw, state } from './state.js';
 import { maintenanceButton, showNode } from './why_node.js';
 
 /** @typedef {import('./dom.js').View} View */
@@ -12,6 +12,8 @@ import { maintenanceButton, showNode } from './why_node.js';
 const ROWS_UP_TO_GROUPS = 60;
 const ROWS_UP_TO_NODES = 6;
 const SMALL_TILES_FROM_GROUPS = 1000;
+const CARDS_FIRST = 24; // More than a window of 1400 by 900 shows.
+const FRAME_MS = 17;
 
 const FIRST_GROUP = 'There is no group yet. Groups are made in a shell on a node: with ' +
     '`holdfast group create NAME` and `holdfast resource create`, or from a file with ' +
@@ -72,6 +74,22 @@ const unplacedCard = (groups, asTiles) => h(
         h('span.word', {}, counted(groups.length, 'group'))),
     h('div.holds', {}, groupsView(groups, 'on no node', asTiles)));
 
+let hasPainted = false;
+
+/**
+ * Returns the nodes to draw. Those below the window wait until the first frame is painted.
+ * @type {(nodes: NodeBrief[]) => NodeBrief[]}
+ */
+function dueNodes(nodes) {
+    if (hasPainted || nodes.length <= CARDS_FIRST)
+        return nodes;
+    requestAnimationFrame(() => setTimeout(() => {
+        hasPainted = true;
+        redraw();
+    }, FRAME_MS));
+    return nodes.slice(0, CARDS_FIRST);
+}
+
 /** @type {(overview: Overview) => View} */
 export function placesView({ nodes, unplaced }) {
     const count = (nodes ?? []).reduce((sum, node) => sum + (node.groups?.length ?? 0),
@@ -83,7 +101,7 @@ export function placesView({ nodes, unplaced }) {
     return [
         count === 0 && isLive() && note('notice', prose(FIRST_GROUP)),
         h('ul.nodes', { 'key': 'nodes', 'data-size': size },
-            ordered.map(node => nodeCard(node, asTiles)),
+            dueNodes(ordered).map(node => nodeCard(node, asTiles)),
             unplaced?.length && unplacedCard(unplaced, asTiles)),
     ];
 }
