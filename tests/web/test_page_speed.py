@@ -1,9 +1,7 @@
 """How fast the page is. All is real: daemons, holdfast-web and Chromium share this machine's
 processors; only the resources are dummies. `-s` prints the times."""
 
-import contextlib
 import os
-import pathlib
 import statistics
 import time
 
@@ -19,7 +17,8 @@ pytestmark = pytest.mark.skipif(not os.environ.get("HOLDFAST_TEST_LONG"),
 
 NODES = int(os.environ.get("HOLDFAST_TEST_NODES", 64))
 GROUPS = int(os.environ.get("HOLDFAST_TEST_GROUPS", 8000))
-ROUNDS = 9  # The first three loads in a Chromium that has just started take up to twice as long.
+ROUNDS = 9
+LAST_IN_VIEW = f"n{min(NODES, 20)}"  # Its card ends below the window.
 VOTERS_MAX = 7
 
 # Sets `painted` to a promise of the time at which the first frame with the selector was painted.
@@ -50,22 +49,6 @@ def tell(capsys, what, times):
     return statistics.median(times)
 
 
-def hold_back(pid):
-    os.sched_setscheduler(pid, os.SCHED_IDLE, os.sched_param(0))
-    # A daemon has its own session, and the kernel may share processors evenly among sessions.
-    with contextlib.suppress(FileNotFoundError):
-        pathlib.Path(f"/proc/{pid}/autogroup").write_text("19")
-
-
-def hold_back_standbys(cluster, client):
-    """Gives the stand-bys only the processor time that is left over. After each change they tell
-    each other how far their logs reach: 9 ms of work on each of 64 machines, but 0.6 s of this
-    one. The voters and n1, which the page waits for, keep their priority."""
-    for node in client.ask("node.list"):
-        if node["role"] == "standby" and node["name"] != "n1":
-            hold_back(cluster.pid(node["name"]))
-
-
 def test_a_failover_is_on_the_page_within_300_ms_of_the_decision(capsys):
     with WebCluster(lease_ms=None) as cluster, Browser() as page:
         client = furnish(cluster)
@@ -86,18 +69,20 @@ def test_a_large_cluster_is_painted_within_1_s_and_updated_within_200_ms(capsys)
         client, web = Client(cluster), cluster.web("n1")
         # All founders vote at first, and the leader makes one of them a stand-by with each pulse.
         wait_for(lambda: client.ask("cluster.status")["voters"] <= VOTERS_MAX, 600)
-        if not os.environ.get("HOLDFAST_TEST_EQUAL_NODES"):
-            hold_back_standbys(cluster, client)
         with Browser() as page:
-            page.run_first(AWAIT_PAINT % f"[data-focus={names[-1]}]")
-            first, updates = [], []
+            page.run_first(AWAIT_PAINT % f"[data-focus={names[-1]}]" + "window.whole = painted;" +
+                           AWAIT_PAINT % f"[data-node={LAST_IN_VIEW}] .tile")
+            first, whole, updates = [], [], []
             for _ in range(ROUNDS):
                 page.driver.get("about:blank")
                 page.driver.execute_cdp_cmd("Network.clearBrowserCache", {})
                 page.open(web)
                 first.append(page.run("return painted.then(ms => ms - performance.timeOrigin)"))
+                whole.append(page.run("return whole.then(ms => ms - performance.timeOrigin)"))
                 page.wait_count("#risk", 1)
             assert page.count("[data-focus]") == GROUPS
+            assert page.run(f"return document.querySelector('[data-node={LAST_IN_VIEW}]')"
+                            ".getBoundingClientRect().bottom > innerHeight")
             for name in names[:ROUNDS]:
                 time.sleep(1)  # Each change is to meet a page at rest.
                 updates.append(ms_since_decision(
@@ -106,5 +91,6 @@ def test_a_large_cluster_is_painted_within_1_s_and_updated_within_200_ms(capsys)
             assert page.errors() == []
     size = f"{GROUPS} groups on {NODES} nodes"
     first_ms = tell(capsys, f"{size}: first paint after", first)
+    tell(capsys, f"{size}: all cards below the window are drawn after", whole)
     update_ms = tell(capsys, f"{size}: a change is on the page after", updates)
     assert first_ms < 1000 and update_ms < 200
