@@ -58,7 +58,7 @@ struct entry {
     /* The settings that it runs with; NULL unless `has_pending`, or if a secret hides them. */
     const struct entry *in_force;
     bool is_unstarted; /* The resource has not been started since its creation. */
-    bool lacks_start;  /* It is unstarted, although the cluster wants it online. */
+    bool lacks_start;  /* Unstarted, although the cluster wants it online. */
 };
 
 struct definition {

@@ -12,9 +12,9 @@ DENIED, TOO_BUSY = 5, 1723
 
 
 class Patient(Secured):
-    """Its members stay Up while they are frozen."""
+    """A cluster whose members stay Up while they are frozen."""
 
-    profile = "default"  # Its nodes add four entries a second to the log, not ten.
+    profile = "default"  # Nodes add four entries a second to the log, not ten.
 
     def found(self, name, founders, more):
         super().found(name, founders, more + "[timing]\nlease_ms = 30000\n" * (name in MEMBERS))
@@ -73,7 +73,7 @@ def test_readers_share_the_questions_to_other_nodes(s):
     with s.local(other, 6000, [5000]) as rpc:
         rpc.call("cluster.time")
     with s.tcp(asked, s.reader) as rpc:
-        wait_for(lambda: rpc.call("access.list")["unanswered"] == [])  # It connects the nodes.
+        wait_for(lambda: rpc.call("access.list")["unanswered"] == [])  # Connects the nodes.
         with frozen(s, silent):
             began, numbers = time.monotonic(), []
             for _ in range(40):

@@ -234,7 +234,7 @@ def test_a_drain_that_has_failed_is_not_over_because_its_node_dies(box):
         cluster.script("kill", "n2")
         box.wait(kind="node-down")
         assert not care(cluster, "drain-failed")
-        with failed(cluster, "later"):  # Its end is due after that of the drain would be.
+        with failed(cluster, "later"):  # This end is due after that of the drain would be.
             box.wait(names=["later"])
         box.wait(names=["later"], state="ends")
         assert not box.told(kind="drain-failed", state="ends")
