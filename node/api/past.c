@@ -54,7 +54,7 @@ static void write_past(const struct past_query *q, struct cluster *past,
     struct view v = {.cluster = past, .self = q->api->config.self, .chronicle = chronicle};
 
     if (q->overview) {
-        view_overview(&v, moment_ms(q, past), s);
+        view_overview(&v, moment_ms(q, past), "", s);
         return;
     }
     sink_map(s, 7);

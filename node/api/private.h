@@ -39,6 +39,7 @@ enum { OTHER_CLUSTER_BYTES = 2 * NAME_BYTES_MAX + 200 };
 struct last_overview {
     struct bytes answer; /* Owned; empty: none. */
     uint64_t index, at_ms;
+    uint64_t known; /* Digest of that parameter. */
     uint32_t leader;
 };
 

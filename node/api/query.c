@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/clock.h"
+#include "base/digest.h"
 #include "base/error.h"
 #include "base/memory.h"
 #include "consensus/consensus.h"
@@ -36,6 +37,7 @@ struct query {
     bool ended;      /* The operation may have ended. */
     bool candidates; /* Placement events come with their candidates. */
     char kind[16];   /* Kind of object that `name` names; "": any. */
+    char known[NODES_MAX * 17]; /* Digests of cards, of 16 digits each, with separators. */
     struct list_wish list;
     uint32_t read_code; /* How its barrier has ended. */
 };
@@ -56,8 +58,7 @@ uint32_t answer_attention(const struct query *q, const struct view *v, struct si
 
 uint32_t answer_overview(const struct query *q, const struct view *v, struct sink *s)
 {
-    (void)q;
-    view_overview(v, clock_wall_ms(), s);
+    view_overview(v, clock_wall_ms(), q->known, s);
     return 0;
 }
 
@@ -275,12 +276,13 @@ static void reply_overview(const struct query *q, const struct view *v)
     enum { SHARED_MS = 100 };
     struct last_overview *last = &q->api->overview;
     uint64_t now_ms = clock_boot_ms(), index = cluster_index(v->cluster);
+    uint64_t known = digest_bytes(q->known, strlen(q->known));
     uint32_t leader = consensus_leader(v->consensus);
     struct msgpack_sink m;
 
     if (last->answer.len == 0 || last->index != index || last->leader != leader ||
-        now_ms - last->at_ms >= SHARED_MS) {
-        *last = (struct last_overview){last->answer, index, now_ms, leader};
+        last->known != known || now_ms - last->at_ms >= SHARED_MS) {
+        *last = (struct last_overview){last->answer, index, now_ms, known, leader};
         bytes_clear(&last->answer);
         msgpack_sink_init(&m, &last->answer);
         answer_overview(q, v, &m.sink);
@@ -381,6 +383,8 @@ static struct query *query_new(const struct request *r)
     q->before = UINT64_MAX;
     value_get_uint(params, "before", &q->before);
     value_get_u32(params, "limit", &q->limit);
+    if (value_get_str(params, "known", sizeof q->known - 1, &text))
+        snprintf(q->known, sizeof q->known, "%s", text);
     for (const struct param *p = r->method->params; p->type != PARAM_END; p++)
         if (p->type == PARAM_NAME && value_get_str(params, p->name, NAME_BYTES_MAX, &text))
             snprintf(q->name, sizeof q->name, "%s", text);

@@ -64,7 +64,7 @@ static const struct method methods[] = {
     CALL("cluster.status", READ, READS, ANSWER(status)),
     CALL("cluster.attention", READ, READS, ANSWER(attention)),
     CALL("cluster.risk", READ, READS, SERVE(risk)),
-    CALL("cluster.overview", READ, READS, ANSWER(overview)),
+    CALL("cluster.overview", READ, READS, ANSWER(overview), TEXT("known")),
     CALL("cluster.time", READ, READS, ANSWER_BY(time, time)),
     CALL("cluster.get", READ, READS, ANSWER(settings)),
     CALL("cluster.set", FULL, CHANGES, BUILD(CLUSTER_SET, cluster_set), PROPERTIES, EXPECT),

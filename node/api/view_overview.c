@@ -1,9 +1,13 @@
 /* The answer to cluster.overview: all that a console shows at one look. docs/overview.md. */
+#include <inttypes.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/digest.h"
 #include "base/memory.h"
 #include "consensus/consensus.h"
+#include "net/msgpack.h"
 #include "node/api/attention.h"
 #include "node/api/standing.h"
 #include "node/api/streaks.h"
@@ -35,6 +39,7 @@ struct card {
 
 struct overview {
     const struct view *view;
+    const char *known; /* Digests of the cards whose groups the caller has. */
     struct attention_facts facts;
     struct attention attention;
     struct card *cards;
@@ -280,6 +285,25 @@ static void write_tiles(const struct overview *o, const char *key, unsigned card
         write_tile(o, &o->tiles[i], s);
 }
 
+/* Write the digest of a card's groups, and the groups unless the caller has them. Most changes
+ * concern one card, and all others would have to be converted, sent and parsed for nothing. */
+static void write_holdings(const struct overview *o, unsigned card, struct sink *s)
+{
+    struct bytes encoded = BYTES_INIT;
+    struct msgpack_sink m;
+    char digest[17];
+
+    msgpack_sink_init(&m, &encoded);
+    write_tiles(o, "groups", card, &m.sink);
+    snprintf(digest, sizeof digest, "%016" PRIx64, digest_bytes(encoded.data, encoded.len));
+    bytes_release(&encoded);
+    sink_kv_str(s, "digest", digest);
+    if (strstr(o->known, digest) == NULL)
+        write_tiles(o, "groups", card, s);
+    else
+        sink_kv_str(s, "groups", NULL);
+}
+
 static void write_cards(const struct overview *o, uint32_t leader, struct sink *s)
 {
     sink_kv_array(s, "nodes", o->card_count);
@@ -287,7 +311,7 @@ static void write_cards(const struct overview *o, uint32_t leader, struct sink *
         const struct card *card = &o->cards[i];
         const struct node *n = card->node;
 
-        sink_map(s, 9);
+        sink_map(s, 10);
         sink_kv_str(s, "name", card->name);
         sink_kv_str(s, "mark", sign_name(card->standing.sign));
         sink_kv_str(s, "word", card->standing.word);
@@ -296,7 +320,7 @@ static void write_cards(const struct overview *o, uint32_t leader, struct sink *
         sink_kv_bool(s, "witness", n != NULL && n->witness);
         sink_kv_bool(s, "paused", n != NULL && n->paused);
         sink_kv_bool(s, "down", n != NULL && o->facts.quorum && n->state == NODE_DOWN);
-        write_tiles(o, "groups", i, s);
+        write_holdings(o, i, s);
     }
 }
 
@@ -325,9 +349,9 @@ static void write_head(struct overview *o, uint32_t leader, struct sink *s)
     sink_kv_uint(s, "nodes_up", o->nodes_up);
 }
 
-void view_overview(const struct view *v, uint64_t now_ms, struct sink *s)
+void view_overview(const struct view *v, uint64_t now_ms, const char *known, struct sink *s)
 {
-    struct overview o = {.view = v};
+    struct overview o = {.view = v, .known = known};
     uint32_t leader = v->consensus != NULL ? consensus_leader(v->consensus) : 0;
 
     view_attention_facts(v, now_ms, &o.arena, &o.facts);

@@ -101,8 +101,9 @@ void view_fencing(const struct view *v, struct sink *s);
 void view_status(const struct view *v, struct sink *s);
 /* Write what needs care: docs/attention.md. Only for a view of the present. */
 void view_attention(const struct view *v, struct sink *s);
-/* Write all that a console shows, as of the wall-clock time `now_ms`: docs/overview.md. */
-void view_overview(const struct view *v, uint64_t now_ms, struct sink *s);
+/* Write all that a console shows, as of the wall-clock time `now_ms`: docs/overview.md, which
+ * also tells of `known`. */
+void view_overview(const struct view *v, uint64_t now_ms, const char *known, struct sink *s);
 /* Write the first `limit` stories whose position is below `before`, or one story with all its
  * effects. view_story() returns false, and writes nothing, if the story is not kept. */
 void view_stories(const struct view *v, bool quorum, uint64_t before, uint32_t limit,

@@ -697,8 +697,8 @@ class ClusterCalls(Family[Read, Changed]):
     def risk(self, *, stale: bool | None = None) -> Read:
         return self._read("cluster.risk", {"stale": stale})
 
-    def overview(self, *, stale: bool | None = None) -> Read:
-        return self._read("cluster.overview", {"stale": stale})
+    def overview(self, *, known: str | None = None, stale: bool | None = None) -> Read:
+        return self._read("cluster.overview", {"known": known, "stale": stale})
 
     def time(self, *, stale: bool | None = None) -> Read:
         return self._read("cluster.time", {"stale": stale})

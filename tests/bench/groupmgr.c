@@ -439,7 +439,7 @@ static void tell_overview(struct bench *b, const char *what)
         double start = seconds();
 
         msgpack_sink_init(&sink, &answer);
-        view_overview(&v, b->now_ms, &sink.sink);
+        view_overview(&v, b->now_ms, "", &sink.sink);
         double took = seconds() - start;
         best = took < best ? took : best;
         bytes_release(&answer);

@@ -52,7 +52,11 @@ def test_a_failure_is_red_until_its_action_has_mended_it():
         well = overview_when(client, all_run(2))
         assert well["verdict"] == {"mark": "ok", "text": "All is well"}
         assert not well["nodes"][0]["down"]
+        known = well["nodes"][0]["digest"]
+        assert client.ask("cluster.overview", known=f"0.{known}")["nodes"][0]["groups"] is None
+        assert client.ask("cluster.overview")["nodes"][0]["groups"] is not None
         client.change("resource.maintenance", name="db-0", on=True)
+        assert client.ask("cluster.overview", known=known)["nodes"][0]["groups"] is not None
         assert [r["name"] for n in client.ask("cluster.overview")["nodes"] for g in n["groups"]
                 for r in g["resources"] if r.get("maintenance")] == ["db-0"]
         client.change("resource.maintenance", name="db-0", on=False)

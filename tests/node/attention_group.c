@@ -387,7 +387,7 @@ static bool overview_says(const char *text)
     struct msgpack_sink m;
 
     msgpack_sink_init(&m, &answer);
-    view_overview(&(struct view){.cluster = t.cluster}, t.facts.now_ms, &m.sink);
+    view_overview(&(struct view){.cluster = t.cluster}, t.facts.now_ms, "", &m.sink);
     bool says = memmem(answer.data, answer.len, text, strlen(text)) != NULL;
     bytes_release(&answer);
     return says;

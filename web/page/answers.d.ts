@@ -53,6 +53,7 @@ interface NodeBrief {
     witness?: boolean;
     paused?: boolean;
     down?: boolean;
+    digest?: string;
     groups?: GroupBrief[];
 }
 

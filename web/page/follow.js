@@ -55,12 +55,26 @@ function miss(problem, link) {
     state.trouble = state.link === 'live' && problem.status !== 401 ? problem.message : '';
 }
 
+/**
+ * Reads the present. The node leaves out the groups of the cards that the page has already.
+ * @type {() => Promise<Overview>}
+ */
+async function readPresent() {
+    const had = new Map(state.overview?.nodes?.filter(node => node.digest && node.groups)
+        .map(node => [node.digest, node.groups]));
+    /** @type {Overview} */
+    const overview = await read(path`/overview?known=${[...had.keys()].join('.')}`, PATIENCE_MS);
+
+    overview.nodes?.forEach(node => node.groups ??= had.get(node.digest));
+    return overview;
+}
+
 const fetchOverview = oneAtATime(async () => {
     const { atMs } = state;
 
     if (state.login !== null)
         return;
-    const asked = atMs === null ? read('/overview', PATIENCE_MS) : read(path`/overview?at=${atMs}`);
+    const asked = atMs === null ? readPresent() : read(path`/overview?at=${atMs}`);
     const answer = await asked.then(overview => () => take(overview),
         error => diagnose(problemOf(error)).then(link => () => miss(error, link)));
     if (atMs !== state.atMs || state.login !== null)
