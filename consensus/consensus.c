@@ -481,6 +481,13 @@ uint64_t consensus_arrived_ms(const struct consensus *c)
     return c->arrived_ms;
 }
 
+uint64_t consensus_progress_ms(const struct consensus *c)
+{
+    uint64_t told_ms = guard_told_commit_ms(c->guard);
+
+    return told_ms > c->arrived_ms ? told_ms : c->arrived_ms;
+}
+
 bool consensus_has_applied(const struct consensus *c)
 {
     return c->arrived_ms != 0;

@@ -196,6 +196,9 @@ uint64_t consensus_position(const struct consensus *c); /* Entries applied. */
  * entry, but it may be long ago: if the leader dies, its last entries are committed only when there
  * is a new leader. */
 uint64_t consensus_arrived_ms(const struct consensus *c);
+/* Get when this node last learned that the cluster commits, by clock_boot_ms(); 0: never. A node
+ * whose disk hangs applies nothing, but still hears that from its leader. */
+uint64_t consensus_progress_ms(const struct consensus *c);
 /* Return whether this process has applied an entry. Until then the state is that of a snapshot, or
  * empty: a node that was started without a quorum does not know how much is committed. */
 bool consensus_has_applied(const struct consensus *c);

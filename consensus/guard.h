@@ -232,6 +232,9 @@ const struct histogram *guard_write_times(const struct guard *g);
  * clock_boot_ms(). 0: not known, since it was long ago or before this process. */
 uint64_t guard_arrived_ms(const struct guard *g, raft_index index);
 
+/* Get when a leader last told of a new commit, by clock_boot_ms(); 0: never. */
+uint64_t guard_told_commit_ms(const struct guard *g);
+
 /* Return whether the leader that raft names has long been silent: see forget_leader.h. */
 bool guard_misses_leader(const struct guard *g);
 

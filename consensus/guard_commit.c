@@ -14,6 +14,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/clock.h"
 #include "base/memory.h"
 #include "consensus/guard_private.h"
 
@@ -75,11 +76,20 @@ static raft_index writable(const struct guard *g, raft_index target)
     return guard_stalled_ms(g) >= HANGS_MS && r->last_stored < target ? r->last_stored : target;
 }
 
+uint64_t guard_told_commit_ms(const struct guard *g)
+{
+    return g->told_commit_ms;
+}
+
 void guard_limit_commit(struct guard *g, struct raft_message *message)
 {
     struct raft_append_entries *a = &message->append_entries;
     struct later *l = &g->commit;
 
+    if (a->leader_commit > g->told_commit) {
+        g->told_commit = a->leader_commit;
+        g->told_commit_ms = clock_boot_ms();
+    }
     a->leader_commit = writable(g, a->leader_commit);
     raft_index last = a->prev_log_index + a->n_entries;
     raft_index target = a->leader_commit < last ? a->leader_commit : last;

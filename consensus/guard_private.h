@@ -77,6 +77,8 @@ struct guard {
     void *room_data;
     struct resend resend;
     struct forget_leader forget_leader;
+    raft_index told_commit;  /* The highest commit index that a leader has sent, */
+    uint64_t told_commit_ms; /* and when it first came. */
     struct cut cut;
     struct guarded_get *gets, **gets_tail; /* Reads of snapshots for followers that wait. */
     bool getting;                          /* A snapshot is being read. */

@@ -14,7 +14,7 @@
 
 enum {
     TELL_MS = 1000,
-    MISSED_AFTER_LOOKS = 10, /* A daemon that restarts is connected again sooner. */
+    MISSED_AFTER_MS = 10000, /* Besides its lease, within which a dead node is declared down. */
     TEXT_BYTES_MAX = EXPOSURE_TEXT_BYTES_MAX,
 };
 
@@ -29,6 +29,7 @@ struct said {
     unsigned miss_count;
     uint64_t told; /* The version that node `id` was told over its connection; 0: none. */
     unsigned vain_looks; /* Looks in a row at which node `id` was up, and not connected. */
+    bool is_missed;
 };
 
 struct exposure {
@@ -72,11 +73,6 @@ static const char *own_trouble(const struct exposure *e)
     return NULL;
 }
 
-static bool is_missed(const struct said *s)
-{
-    return s->vain_looks >= MISSED_AFTER_LOOKS;
-}
-
 static void write_misses(struct exposure *e, struct sink *s)
 {
     const struct cluster *c = replica_cluster(e->replica);
@@ -84,7 +80,7 @@ static void write_misses(struct exposure *e, struct sink *s)
     unsigned count = 0;
 
     for (const struct node *n = NULL; (n = cluster_next_node(c, n)) != NULL;)
-        if (n->id != e->self && is_missed(find(e, n->id)))
+        if (n->id != e->self && find(e, n->id)->is_missed)
             names[count++] = n->name;
     sink_kv_array(s, "misses", count);
     for (unsigned i = 0; i < count; i++)
@@ -130,13 +126,14 @@ static void look_for_missed(struct exposure *e)
         if (n->id == e->self)
             continue;
         struct said *s = find(e, n->id);
-        bool was_missed = is_missed(s);
+        bool was_missed = s->is_missed;
 
         if (n->state == NODE_DOWN || peers_get(e->peers, n->id) != NULL)
             s->vain_looks = 0;
         else if (counts && !was_missed)
             s->vain_looks++;
-        if (is_missed(s) != was_missed)
+        s->is_missed = s->vain_looks >= (MISSED_AFTER_MS + n->life.lease_ms) / TELL_MS;
+        if (s->is_missed != was_missed)
             note_change(e);
     }
 }
@@ -263,12 +260,16 @@ void exposure_on_last_word(struct exposure *e, uint32_t id, const char *text)
 
 void exposure_on_hello(struct exposure *e, uint32_t id)
 {
-    for (unsigned i = 0; i <= NODES_MAX; i++) {
-        if (e->said[i].id != id)
-            continue;
-        e->said[i].last_word[0] = '\0';
-        e->said[i].miss_count = 0;
-    }
+    for (unsigned i = 0; i <= NODES_MAX; i++)
+        if (e->said[i].id == id)
+            e->said[i].last_word[0] = '\0';
+}
+
+void exposure_on_first_hello(struct exposure *e, uint32_t id)
+{
+    for (unsigned i = 0; i <= NODES_MAX; i++)
+        if (e->said[i].id == id)
+            e->said[i].miss_count = 0;
 }
 
 /* Return the entry of `n` if it is of the node's present incarnation; else NULL. */
@@ -316,7 +317,7 @@ bool exposure_misses(const struct exposure *e, const struct node *n, const struc
         return false;
     for (const struct said *s = e->said; n->id == e->self && s <= &e->said[NODES_MAX]; s++)
         if (s->id == other->id)
-            return is_missed(s);
+            return s->is_missed;
     const struct said *said = n->id != e->self ? said_by(e, n) : NULL;
     for (unsigned i = 0; said != NULL && i < said->miss_count; i++)
         if (said->misses[i] == other->id)

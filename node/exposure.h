@@ -2,8 +2,8 @@
  * services would run on if all its Holdfast processes were killed at once
  * (resources/run/pid_namespace.h). Second, whether its monitor is older than its daemon, because an
  * upgrade replaced only the daemon. Third, what keeps it from coming up or from working. Fourth,
- * which nodes it misses: they are up, but it has had no connection to them for ten seconds. No
- * decision depends on the remarks, so they are not part of the state.
+ * which nodes it misses: they are up, but it has had no connection to them for their lease and
+ * ten seconds. No decision depends on the remarks, so they are not part of the state.
  *
  *   peer.exposed  {incarnation, text, old_monitor,   notification to each other node;
  *                  trouble, misses: [name]}          "" in `text`: services do not run on,
@@ -51,8 +51,11 @@ void exposure_on_connected(struct exposure *e, uint32_t id);
 void exposure_on_remarks(struct exposure *e, uint32_t id, const struct value *params);
 /* The daemon of node `id` has ended, or was refused, and `text` is the reason. */
 void exposure_on_last_word(struct exposure *e, uint32_t id, const char *text);
-/* A daemon of node `id` runs: forget why the former one ended, and whom it missed. */
+/* A daemon of node `id` runs: forget why the former one ended. */
 void exposure_on_hello(struct exposure *e, uint32_t id);
+/* Node `id` has made a new connection: forget whom it missed. It tells that again, unless it was
+ * restarted and has nothing to say. */
+void exposure_on_first_hello(struct exposure *e, uint32_t id);
 /* Get the remarks of `n` in its present incarnation; NULL or false: none. Borrowed until the next
  * turn of the loop. */
 const char *exposure_of(const struct exposure *e, const struct node *n);

@@ -435,11 +435,6 @@ uint64_t pulse_silence_ms(struct pulse *p, uint32_t node)
     return ms > (uint64_t)HEARTBEATS * p->config.config->timing.heartbeat_ms ? ms : 0;
 }
 
-bool pulse_has_lease(const struct pulse *p)
-{
-    return clock_boot_ms() < p->lease_end_ms;
-}
-
 uint64_t pulse_paused_ms(struct pulse *p)
 {
     look_for_pause(p);

@@ -91,7 +91,6 @@ void pulse_join(struct pulse *p, uint64_t incarnation);
  * does not come up. Coming up would end the wait. After a reboot nothing is left to wait for. */
 void pulse_on_crash(struct pulse *p);
 uint64_t pulse_incarnation(const struct pulse *p); /* 0: not a member now. */
-bool pulse_has_lease(const struct pulse *p);       /* The last lease of this node still lasts. */
 /* The member `node` has answered this leader. */
 void pulse_on_answer(struct pulse *p, uint32_t node);
 /* Get for how long nothing has been heard of `node`: it did not answer this leader or ask it to

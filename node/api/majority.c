@@ -3,16 +3,14 @@
 #include "base/clock.h"
 #include "consensus/consensus.h"
 #include "node/exposure.h"
-#include "node/pulse.h"
 #include "node/stories/silences.h"
 
 bool majority_is_stalled(const struct view *v)
 {
-    uint64_t heard_ms = consensus_arrived_ms(v->consensus);
+    uint64_t heard_ms = consensus_progress_ms(v->consensus);
     struct consensus_end end;
 
-    /* A node whose own disk hangs applies nothing either, but the leader renews its lease. */
-    if (consensus_leader(v->consensus) == 0 || heard_ms == 0 || pulse_has_lease(v->pulse))
+    if (consensus_leader(v->consensus) == 0 || heard_ms == 0)
         return false;
     consensus_log_end(v->consensus, &end);
     return end.index > end.committed &&

@@ -7,8 +7,8 @@
 
 /* Return whether this node knows a leader, and the log is not stalled. */
 bool majority_stands(const struct view *v);
-/* Return whether a leader is known, but entries have waited for longer than any lease lasts, and
- * this node's lease is over. Nodes whose disks hang still answer their leader. */
+/* Return whether a leader is known, but entries wait, and none was committed for longer than any
+ * lease lasts. Nodes whose disks hang still answer their leader. */
 bool majority_is_stalled(const struct view *v);
 
 /* Count all voters, and the voters that are up. A voter that the state does not know counts as not

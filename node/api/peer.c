@@ -216,6 +216,7 @@ static void hear_hello(const struct request *r)
     const struct api *a = r->api;
     const char *address, *version = NULL;
     struct caller *c = r->caller;
+    bool is_first = !c->is_node;
     uint32_t election_ms;
 
     value_get_u32(r->params, "id", &c->node_id);
@@ -226,6 +227,8 @@ static void hear_hello(const struct request *r)
         peers_learn_version(a->config.peers, c->node_id, version);
         peers_learn_expiry(a->config.peers, c->node_id, r->params);
         exposure_on_hello(a->config.exposure, c->node_id);
+        if (is_first)
+            exposure_on_first_hello(a->config.exposure, c->node_id);
     }
     if (value_get_str(r->params, "address", TEXT_BYTES_MAX, &address))
         a->config.learn(c->node_id, address, a->config.data);

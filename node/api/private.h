@@ -84,7 +84,6 @@ static inline struct view api_view(const struct api *a, struct cluster *cluster)
                          .self = a->config.self,
                          .config = a->config.file,
                          .replica = a->config.replica,
-                         .pulse = a->config.pulse,
                          .exposure = a->config.exposure,
                          .marks = a->config.marks,
                          .gap = a->config.gap,

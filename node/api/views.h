@@ -14,7 +14,6 @@ struct keyring;
 struct loop_gap;
 struct marks;
 struct peers;
-struct pulse;
 struct replica;
 struct exposure;
 struct type;
@@ -28,7 +27,6 @@ struct view {
     uint32_t self;
     const struct config *config;
     const struct replica *replica;
-    const struct pulse *pulse;
     const struct exposure *exposure;
     const struct marks *marks;
     const struct loop_gap *gap;
