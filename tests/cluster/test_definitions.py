@@ -9,7 +9,7 @@ import tomllib
 import pytest
 
 from definitions import Site
-from harness import BIN, ROOMY_LEASE_MS, TOP, Client, Cluster, Refused
+from harness import BIN, ROOMY_LEASE_MS, TOP, Client, Cluster, Refused, wait_for
 
 AGENT = """#!/bin/sh
 [ "$1" = meta-data ] && cat <<'END'
@@ -256,11 +256,23 @@ def test_a_resource_that_waited_for_a_provider_starts_only_in_its_turn(site, sta
     assert f1["state"].lower() == state and (state == "online" or f1["since_ms"] == since_ms)
 
 
+def lasting_subnet():
+    """The subnet of the default route. Those of other tests' bridges come and go."""
+    routes = json.loads(subprocess.check_output(["ip", "-json", "-4", "route"]))
+    devices = [route.get("dev") for route in routes if route["dst"] == "default"]
+    return next((route["dst"] for route in routes
+                 if route.get("dev") in devices and route.get("protocol") == "kernel"), None)
+
+
 def test_networks_may_exchange_their_names(site):
-    names = {n["subnet"]: name for name, n in tomllib.loads(site.run("export"))["network"].items()}
-    other = next((subnet for subnet in names if subnet != "127.0.0.0/8"), None)
+    def by_subnet():
+        return {f"{n['address']}/{n['prefix_length']}": n["name"]
+                for n in site.client.ask("network.list")}
+
+    other = lasting_subnet()
     if other is None:
         pytest.skip("this machine has only one network")
+    names = wait_for(lambda: {other, "127.0.0.0/8"} <= (found := by_subnet()).keys() and found)
     text = f'network."%s".subnet = "127.0.0.0/8"\nnetwork."%s".subnet = "{other}"\n'
     site.apply(text % ("left", "right"))
     site.apply(text % ("right", "left") + """[group.swap.resource.swap]

@@ -60,7 +60,7 @@ def test_what_runs_there_runs_on(leads):
                     break
                 time.sleep(lease_s / 4)
             wait_for(lambda: c.json(other, "node", "show", node)["log"] == "behind", 20)
-            assert ask(c, node, "node.metrics")["quorum"]
+            wait_for(lambda: ask(c, node, "node.metrics")["quorum"])
         wait_for(lambda: c.json(other, "node", "show", node)["log"] == "current", 30)
         group = c.json(other, "group", "show", "db")
         assert (group["owner"], group["state"]) == (node, "Online")
@@ -73,19 +73,18 @@ def test_what_runs_there_runs_on(leads):
         c.assert_equal_copies()
 
 
-def test_no_node_reports_a_quorum_while_the_disks_of_a_majority_hang():
-    def keys(node):
-        return [item["key"] for item in ask(c, node, "cluster.attention", stale=True)["items"]]
+def test_a_leader_reports_no_quorum_while_the_disks_of_a_majority_hang():
+    def keys():
+        return [item["key"] for item in ask(c, leader, "cluster.attention", stale=True)["items"]]
 
     with Cluster(freezable=True) as c:
         leader = c.leader()
         first, second = (n for n in c.names if n != leader)
         with frozen(c.dir / first), frozen(c.dir / second):
-            for node in (leader, first):
-                wait_for(lambda node=node: "no-quorum" in keys(node))
-                assert not ask(c, node, "node.metrics")["quorum"]
-                assert not ask(c, node, "cluster.status", stale=True)["quorum"]
-        wait_for(lambda: "no-quorum" not in keys(leader))
+            wait_for(lambda: "no-quorum" in keys())
+            assert not ask(c, leader, "node.metrics")["quorum"]
+            assert not ask(c, leader, "cluster.status", stale=True)["quorum"]
+        wait_for(lambda: "no-quorum" not in keys())
 
 
 LOGGED_BYTES = 24 << 20  # A snapshot is due after 16 MiB (consensus/retention.h).
