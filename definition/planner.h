@@ -25,7 +25,7 @@ struct planner {
     bool deletes;
     struct definition_fault *fault;
     struct definition present;
-    const struct entries *networks;   /* Those of the tree. */
+    const struct entries *networks;   /* The networks that the file wants. */
     struct value groups_of_resources; /* A sorted map, for the whole cluster. */
     struct plan plan;
     const char *group;           /* The group whose steps are being made, or NULL. */

@@ -18,7 +18,7 @@ pytestmark = pytest.mark.skipif(not os.environ.get("HOLDFAST_TEST_LONG"),
 NODES = int(os.environ.get("HOLDFAST_TEST_NODES", 64))
 GROUPS = int(os.environ.get("HOLDFAST_TEST_GROUPS", 8000))
 ROUNDS = 9
-LAST_IN_VIEW = f"n{min(NODES, 20)}"  # Its card ends below the window.
+LAST_IN_VIEW = f"n{min(NODES, 20)}"  # A node whose card ends below the window.
 VOTERS_MAX = 7
 
 # Sets `painted` to a promise of the time at which the first frame with the selector was painted.
