@@ -1,37 +1,111 @@
-# Holdfast. `make help` lists the targets.
+# Holdfast. `make help` lists the targets; docs/installing.md has the variables.
 #
-# MODE=debug (default for tests): ASan and UBSan. MODE=release: what is installed.
-# CC=clang works as well as gcc. WERROR= turns warnings back into warnings. V=1
-# shows the commands.
+# CC, CFLAGS, CPPFLAGS, LDFLAGS and LDLIBS are the caller's, from the environment or the command
+# line. They come after the flags that the build needs (OWN_...), so they can override those.
+# MODE=release is what is installed; MODE=debug has ASan and UBSan. WERROR=-Werror makes warnings
+# errors, as in CI. V=1 shows the commands. OUT=DIR links the programs into another directory.
+#
+# Only `make deps`, `make run` and `make test` install packages.
 
 V        =
 Q       := $(if $(V),,@)
 MODE    ?= release
-CC       = gcc
-WERROR  ?= -Werror
-BUILD   := build/$(MODE)$(if $(filter-out gcc cc,$(CC)),-$(notdir $(CC)))
+WERROR  ?=
+BUILD   := build/$(MODE)
+OUT     := $(BUILD)
 PREFIX  ?= /usr/local
+PKG_CONFIG ?= pkg-config
+export CC PKG_CONFIG
 
-# Debian's headers as system headers: libraft's and msgpack-c's inline
-# functions do not compile without warnings under -Wconversion.
-CPPFLAGS += -I. -D_GNU_SOURCE -isystem /usr/include
-CFLAGS   += -std=gnu11 -g -pthread -fno-omit-frame-pointer -fvisibility=hidden -fPIC \
-            -Wall -Wextra -Wshadow -Wconversion -Wstrict-prototypes -Wmissing-prototypes \
-            -Wvla -Wformat=2 -Wundef $(WERROR) -MMD -MP
-LDFLAGS  += -pthread -Wl,--build-id
+OWN_CPPFLAGS := -I. -D_GNU_SOURCE
+OWN_CFLAGS   := -std=gnu11 -pthread -fno-omit-frame-pointer -fvisibility=hidden -fPIC \
+    -Wall -Wextra -Wshadow -Wconversion -Wstrict-prototypes -Wmissing-prototypes \
+    -Wvla -Wformat=2 -Wundef $(WERROR)
+OWN_LDFLAGS  := -pthread -Wl,--build-id
 ifeq ($(MODE),debug)
-CFLAGS   += -g1 -O1 -fsanitize=address,undefined -fno-sanitize-recover=undefined
-CPPFLAGS += -DFULL_TABLE_LOG2=5U
-LDFLAGS  += -fsanitize=address,undefined
+CFLAGS       ?= -g1 -O1
+OWN_CPPFLAGS += -DFULL_TABLE_LOG2=5U
+OWN_CFLAGS   += -fsanitize=address,undefined -fno-sanitize-recover=undefined
+OWN_LDFLAGS  += -fsanitize=address,undefined
 else ifeq ($(MODE),fuzz)
-CFLAGS   += -g1 -O1 -fsanitize=fuzzer-no-link,address,undefined -fno-sanitize-recover=undefined
-LDFLAGS  += -fsanitize=address,undefined
+CFLAGS       ?= -g1 -O1
+OWN_CFLAGS   += -fsanitize=fuzzer-no-link,address,undefined -fno-sanitize-recover=undefined
+OWN_LDFLAGS  += -fsanitize=address,undefined
 else ifeq ($(MODE),valgrind)
-CFLAGS   += -O1
+CFLAGS       ?= -g -O1
 else
-CFLAGS   += -O2 -D_FORTIFY_SOURCE=2 -fstack-protector-strong
-LDFLAGS  += -Wl,-z,relro,-z,now
+CFLAGS       ?= -g -O2
+OWN_CFLAGS   += -fstack-protector-strong
+OWN_LDFLAGS  += -Wl,-z,relro,-z,now
+# _FORTIFY_SOURCE needs the optimizer, and a distribution may set a level of its own.
+ifeq ($(findstring _FORTIFY_SOURCE,$(CPPFLAGS) $(CFLAGS)),)
+ifneq ($(filter-out -O0,$(lastword $(filter -O%,$(CFLAGS)))),)
+OWN_CPPFLAGS += -U_FORTIFY_SOURCE -D_FORTIFY_SOURCE=2
 endif
+endif
+endif
+
+# --------------------------------------------------------------- libraries
+# scripts/deps checks that they are there. Each LIB_ variable can be set on the command line.
+libs = $(shell $(PKG_CONFIG) --libs $(1))
+LIB_raft      = $(call libs,raft)
+LIB_uv        = $(call libs,libuv)
+LIB_ini       = $(call libs,inih)
+LIB_json      = $(call libs,jansson)
+LIB_tls       = $(call libs,gnutls)
+LIB_http      = $(call libs,libmicrohttpd)
+LIB_z         = $(call libs,zlib)
+LIB_pam       = $(shell $(PKG_CONFIG) --silence-errors --libs pam || echo -lpam)
+LIB_criterion = $(call libs,criterion)
+LIBS_NODE     = $(LIB_raft) $(LIB_ini) $(LIB_z) $(LIB_uv) $(LIB_tls)
+LIBS_WEB      = $(LIB_http) $(LIB_ini) $(LIB_z) $(LIB_tls)
+# The libraries' headers are system headers: the inline functions of libraft and msgpack-c do not
+# compile without warnings under -Wconversion. Of msgpack-c and xxHash only the headers are used;
+# the module of msgpack-c was renamed in its version 6.
+MODULES := raft libuv inih jansson gnutls libmicrohttpd zlib pam libxxhash msgpack-c msgpack criterion \
+    $(foreach list,$(wildcard resources/types/*/libs),$(file <$(list)))
+LIB_CPPFLAGS := $(shell for module in $(sort $(MODULES)); do \
+    $(PKG_CONFIG) --silence-errors --cflags-only-I $$module; done 2>/dev/null)
+OWN_CPPFLAGS += $(patsubst -I%,-isystem %,$(sort $(filter-out -I/usr/include,$(LIB_CPPFLAGS))))
+
+# ----------------------------------------------------------------- recipes
+# FIRST and LAST are flags of single objects.
+COMPILER = $(CC) $(FIRST) $(OWN_CPPFLAGS) $(CPPFLAGS) $(OWN_CFLAGS) $(CFLAGS) $(LAST)
+define compile
+@mkdir -p $(@D)
+@$(if $(V),,echo "  CC    $@")
+$(Q)$(COMPILER) -MMD -MP -c -o $@ $<
+endef
+# $(call link,LIBRARIES AND OPTIONS)
+define link
+@mkdir -p $(@D)
+@$(if $(V),,echo "  LINK  $@")
+$(Q)$(CC) $(CFLAGS) $(OWN_LDFLAGS) $(LDFLAGS) -o $@ $^ $(1) -lm $(LDLIBS)
+endef
+comma := ,
+# Another make, on all processors unless the caller has given -j.
+SUBMAKE = $(MAKE) --no-print-directory $(if $(filter -j%,$(MAKEFLAGS)),,-j$(or $(JOBS),$$(nproc)))
+# After `sudo make ...`, the owner of the checkout must still be able to build and to clean.
+GIVE_BACK = [ "$${SUDO_UID:-}" != "$$(stat -c %u Makefile)" ] || [ "$$(id -u)" != 0 ] || \
+    chown -hR --reference=Makefile $(wildcard build)
+PYTEST = /usr/bin/python3 -m pytest -q -rfEs -p no:cacheprovider
+
+.PHONY: all
+all:
+	@scripts/deps --check
+	@+$(SUBMAKE) build faults-build manuals
+
+# Objects are compiled again when the compiler or its flags change. Installing takes what was built,
+# since `sudo make install` and packagers' tools often lack the variables of the build.
+FLAGS := $(strip $(CC) $(CPPFLAGS) $(CFLAGS) $(LDFLAGS) $(LDLIBS))
+ifeq ($(filter install%,$(MAKECMDGOALS)),)
+ifneq ($(file <$(BUILD)/flags),$(FLAGS))
+.PHONY: $(BUILD)/flags
+endif
+endif
+$(BUILD)/flags:
+	@mkdir -p $(@D)
+	@printf '%s\n' '$(subst ','\'',$(FLAGS))' >$@
 
 # ------------------------------------------------------------------- parts
 # A part is a folder; all its .c files but main.c are its library.
@@ -66,87 +140,74 @@ CLIENTNET := $(filter-out $(BUILD)/net/rpc%,$(NET))
 # What the monitor needs of net/: no GnuTLS, whose start would cost each guardian 5 ms.
 PLAINNET  := $(call objects,$(wildcard net/rpc*.c net/msgpack*.c) net/address.c net/resolve.c net/socket.c)
 
-LIBS_BASE    := -lm
-LIBS_CLIENT  := -lmsgpackc
-LIBS_NET     := -luv -lmsgpackc
-LIBS_TLS     := -lgnutls
-LIBS_NODE    := -lraft -linih -lz
-LIBS_WEB     := -lmicrohttpd -linih -lz
-
 # Each folder of resources/types/ with a driver.c makes a driver. Its file libs, if it has one,
 # names the libraries that it needs, as pkg-config knows them.
 DRIVER_NAMES := $(patsubst resources/types/%/driver.c,%,$(wildcard resources/types/*/driver.c))
-DRIVERS      := $(addprefix $(BUILD)/drivers/,$(DRIVER_NAMES))
+DRIVERS      := $(addprefix $(OUT)/drivers/,$(DRIVER_NAMES))
 DRIVER_KIT   := $(call objects,$(wildcard resources/driver/*.c resources/run/hold*.c) $(TYPES_DATA) \
     $(addprefix resources/run/,cgroup.c cgroup_limits.c credentials.c exec_user.c netlink.c realtime.c secrets.c self.c tree.c) net/msgpack.c net/msgpack_scan.c)
 driver_own   = $(call objects,$(filter-out $(TYPES_DATA),$(wildcard resources/types/$(1)/*.c)))
-driver_flags = $(if $(wildcard resources/types/$(1)/libs),$(shell pkg-config $(2) $(file <resources/types/$(1)/libs)))
+driver_libs  = $(if $(wildcard resources/types/$(1)/libs),$(call libs,$(file <resources/types/$(1)/libs)))
 
-PROGRAMS := $(BUILD)/holdfastd $(BUILD)/holdfast-monitor $(BUILD)/holdfast $(BUILD)/libclusapi.so $(DRIVERS)
-PROGRAMS += $(BUILD)/holdfast-web $(BUILD)/holdfast-web-login
+PROGRAMS := $(OUT)/holdfastd $(OUT)/holdfast-monitor $(OUT)/holdfast $(OUT)/libclusapi.so $(DRIVERS)
+PROGRAMS += $(OUT)/holdfast-web $(OUT)/holdfast-web-login
 
-.PHONY: all build help
-all:
-	@scripts/deps
-	@$(MAKE) --no-print-directory -j$$(nproc) build
-build: $(PROGRAMS) $(BUILD)/clusapi.pc
+# Programs for Windows spell the names of its headers in many ways. Git must not have files that
+# differ only in case, so the build writes them. Where the file system ignores case, they exist.
+SPELLINGS := $(addprefix clusapi/include/,$(shell sed -n 's/^[^#:]*://p' clusapi/spellings))
+$(SPELLINGS):
+	@header=$$(sed -n 's/^\([^#:]*\):.* $(@F)\( .*\)\{0,1\}$$/\1/p' clusapi/spellings) && { [ -e $@ ] || \
+	    echo "#include \"$$header\" /* Made from clusapi/spellings. */" >$@; }
 
-$(BUILD)/holdfastd: $(BUILD)/node/main.o $(NODE) $(CONSENSUS) $(RESOURCES) $(GROUPMGR) $(NET) $(BASE)
-	@$(if $(V),,echo "  LINK  $@")
-	$(Q)$(CC) $(LDFLAGS) -o $@ $^ $(LIBS_NODE) $(LIBS_NET) $(LIBS_TLS) $(LIBS_BASE)
-$(BUILD)/holdfast-monitor: $(BUILD)/resources/main.o $(RESOURCES) $(PLAINNET) $(BASE)
-	@$(if $(V),,echo "  LINK  $@")
-	$(Q)$(CC) $(LDFLAGS) -o $@ $^ $(LIBS_NET) $(LIBS_BASE)
-$(BUILD)/holdfast: $(BUILD)/cli/main.o $(CLI) $(PROPERTIES) $(CLIENTNET) $(BASE)
-	@$(if $(V),,echo "  LINK  $@")
-	$(Q)$(CC) $(LDFLAGS) -o $@ $^ -ljansson $(LIBS_CLIENT) $(LIBS_TLS) $(LIBS_BASE)
-$(BUILD)/holdfast-web: $(BUILD)/web/main.o $(WEB) $(CALLS) $(DEFINITION) $(PROPERTIES) $(CLIENTNET) $(BASE)
-	@$(if $(V),,echo "  LINK  $@")
-	$(Q)$(CC) $(LDFLAGS) -o $@ $^ $(LIBS_WEB) $(LIBS_CLIENT) $(LIBS_TLS) $(LIBS_BASE)
+.PHONY: build spellings help
+spellings: $(SPELLINGS)
+build: $(PROGRAMS) $(BUILD)/clusapi.pc spellings
+
+$(OUT)/holdfastd: $(BUILD)/node/main.o $(NODE) $(CONSENSUS) $(RESOURCES) $(GROUPMGR) $(NET) $(BASE)
+	$(call link,$(LIBS_NODE))
+$(OUT)/holdfast-monitor: $(BUILD)/resources/main.o $(RESOURCES) $(PLAINNET) $(BASE)
+	$(call link,$(LIB_uv))
+$(OUT)/holdfast: $(BUILD)/cli/main.o $(CLI) $(PROPERTIES) $(CLIENTNET) $(BASE)
+	$(call link,$(LIB_json) $(LIB_tls))
+$(OUT)/holdfast-web: $(BUILD)/web/main.o $(WEB) $(CALLS) $(DEFINITION) $(PROPERTIES) $(CLIENTNET) $(BASE)
+	$(call link,$(LIBS_WEB))
 # AddressSanitizer wraps crypt_r(), and finds the real one only if it is there before PAM loads it.
-LIBS_LOGIN := -lpam $(if $(findstring -fsanitize,$(LDFLAGS)),-Xlinker --no-as-needed -lcrypt)
-$(BUILD)/holdfast-web-login: $(call objects,$(addprefix web/login/,main.c account.c) base/digest.c base/memory.c)
-	@$(if $(V),,echo "  LINK  $@")
-	$(Q)$(CC) $(LDFLAGS) -o $@ $^ $(LIBS_LOGIN)
+LIBS_LOGIN = $(LIB_pam) $(if $(findstring -fsanitize,$(OWN_LDFLAGS) $(LDFLAGS)),-Xlinker --no-as-needed -lcrypt)
+$(OUT)/holdfast-web-login: $(call objects,$(addprefix web/login/,main.c account.c) base/digest.c base/memory.c)
+	$(call link,$(LIBS_LOGIN))
 # The files of the page, as a table in C. The folder itself is listed, so that a removal counts.
-$(BUILD)/web/page.o: scripts/embed web/assets.h $(shell find web/page 2>/dev/null)
+$(BUILD)/web/page.o: scripts/embed web/assets.h $(shell find web/page 2>/dev/null) $(BUILD)/flags
 	@mkdir -p $(@D)
 	@$(if $(V),,echo "  EMBED $@")
 	$(Q)scripts/embed web/page > $(@:.o=.c)
-	$(Q)$(CC) $(CPPFLAGS) $(filter-out -MMD -MP,$(CFLAGS)) -c -o $@ $(@:.o=.c)
+	$(Q)$(COMPILER) -c -o $@ $(@:.o=.c)
 # -Bsymbolic-functions: the library calls its own SetEvent(), also if a program has one.
-$(BUILD)/libclusapi.so: $(CLUSAPI) $(CLIENTNET) $(BASE)
-	@$(if $(V),,echo "  LINK  $@")
-	$(Q)$(CC) $(LDFLAGS) -shared -Wl,-soname,libclusapi.so.0,-Bsymbolic-functions -o $@ $^ $(LIBS_CLIENT) $(LIBS_TLS) $(LIBS_BASE)
-	$(Q)ln -sf libclusapi.so $(BUILD)/libclusapi.so.0
-$(BUILD)/clusapi/%.o: CPPFLAGS += -Iclusapi/include -DHOLDFAST_C_PRINTF
-$(foreach name,$(DRIVER_NAMES),$(eval $(BUILD)/drivers/$(name): $(call driver_own,$(name))))
-$(BUILD)/drivers/ocf: $(call objects,resources/types/filesystem/machine.c)
+$(OUT)/libclusapi.so: $(CLUSAPI) $(CLIENTNET) $(BASE)
+	$(call link,-shared -Wl$(comma)-soname$(comma)libclusapi.so.0$(comma)-Bsymbolic-functions $(LIB_tls))
+	$(Q)ln -sf libclusapi.so $(OUT)/libclusapi.so.0
+$(BUILD)/clusapi/%.o: FIRST += -Iclusapi/include -DHOLDFAST_C_PRINTF
+$(foreach name,$(DRIVER_NAMES),$(eval $(OUT)/drivers/$(name): $(call driver_own,$(name))))
+$(OUT)/drivers/ocf: $(call objects,resources/types/filesystem/machine.c)
 $(DRIVERS): $(DRIVER_KIT) $(BASE)
-	@mkdir -p $(@D)
-	@$(if $(V),,echo "  LINK  $@")
-	$(Q)$(CC) $(LDFLAGS) -o $@ $^ $(call driver_flags,$(@F),--libs) $(LIBS_CLIENT) $(LIBS_BASE)
+	$(call link,$(call driver_libs,$(@F)))
 
 # For use from the tree; `make install` writes one for $(PREFIX).
-$(BUILD)/clusapi.pc: clusapi/clusapi.pc.in
+VERSION = $(shell sed -n 's/.*define HOLDFAST_VERSION "\(.*\)"/\1/p' base/version.h)
+$(BUILD)/clusapi.pc: clusapi/clusapi.pc.in base/version.h
 	@mkdir -p $(@D)
-	$(Q)sed -e 's|@includedir@|$(CURDIR)/clusapi/include|' -e 's|@libdir@|$(CURDIR)/$(BUILD)|' $< > $@
+	$(Q)sed -e 's|@version@|$(VERSION)|' -e 's|@includedir@|$(CURDIR)/clusapi/include|' -e 's|@libdir@|$(CURDIR)/$(BUILD)|' $< > $@
 
-$(BUILD)/node/api/table_without_handlers.o: node/api/table.c
-	@mkdir -p $(@D)
-	@$(if $(V),,echo "  CC    $@")
-	$(Q)$(CC) $(CPPFLAGS) -DCALLS_WITHOUT_HANDLERS $(CFLAGS) -c -o $@ $<
-$(BUILD)/%.o: %.c
-	@mkdir -p $(@D)
-	@$(if $(V),,echo "  CC    $@")
-	$(Q)$(CC) $(CPPFLAGS) $(CFLAGS) -c -o $@ $<
+$(BUILD)/node/api/table_without_handlers.o: FIRST += -DCALLS_WITHOUT_HANDLERS
+$(BUILD)/node/api/table_without_handlers.o: node/api/table.c $(BUILD)/flags
+	$(compile)
+$(BUILD)/%.o: %.c $(BUILD)/flags
+	$(compile)
 
 # ------------------------------------------------------------------ python
 # `make python` writes the generated modules of python/holdfast anew, from the tables of calls and
 # of error codes. They are checked in, so that the package works from the tree.
 $(BUILD)/print-tables: $(BUILD)/python/print_tables.o $(NODE) $(CONSENSUS) $(RESOURCES) $(GROUPMGR) $(NET) $(BASE)
-	@$(if $(V),,echo "  LINK  $@")
-	$(Q)$(CC) $(LDFLAGS) -o $@ $^ $(LIBS_NODE) $(LIBS_NET) $(LIBS_TLS) $(LIBS_BASE)
+	$(call link,$(LIBS_NODE))
 .PHONY: python python-build
 python-build: $(BUILD)/print-tables
 python: python-build
@@ -160,16 +221,13 @@ tests_of = $(call objects,$(wildcard tests/$(1)/*.c) tests/no_certificates.c)
 UNITS := $(foreach p,$(PARTS) cli clusapi web,$(if $(wildcard tests/$(p)/*.c),$(call unit,$(p))))
 # Criterion's assertions are large macros: optimized, and checked for undefined behaviour, they
 # take three times as long to compile. The code under test keeps both.
-ifeq ($(MODE),debug)
-$(foreach p,$(PARTS) cli clusapi web,$(BUILD)/tests/$(p)/%.o): CFLAGS += -O0 -fno-sanitize=undefined
-endif
+$(foreach p,$(PARTS) cli clusapi web,$(BUILD)/tests/$(p)/%.o): \
+    LAST += -O0 -g1 -U_FORTIFY_SOURCE -fno-sanitize=undefined
 
 $(BUILD)/tests/unit-base: $(call tests_of,base) $(BASE)
-	@$(if $(V),,echo "  LINK  $@")
-	$(Q)$(CC) $(LDFLAGS) -o $@ $^ -lcriterion $(LIBS_BASE)
+	$(call link,$(LIB_criterion))
 $(BUILD)/tests/unit-net: $(call tests_of,net) $(NET) $(BASE)
-	@$(if $(V),,echo "  LINK  $@")
-	$(Q)$(CC) $(LDFLAGS) -o $@ $^ -lcriterion $(LIBS_NET) $(LIBS_TLS) $(LIBS_BASE)
+	$(call link,$(LIB_criterion) $(LIB_uv) $(LIB_tls))
 # Calls between the shelves of groupmgr/ and resources/ go down only: each links without those above it.
 SHELF_STATE := $(call objects,$(wildcard groupmgr/state/*.c))
 SHELF_RULES := $(SHELF_STATE) $(call objects,$(wildcard groupmgr/rules/*.c))
@@ -186,161 +244,149 @@ $(BUILD)/tests/shelf-run: $(SHELF_RUN) $(BASE)
 $(BUILD)/tests/shelf-types: $(SHELF_TYPES) $(PLAINNET) $(BASE)
 $(BUILD)/tests/shelf-monitor: $(SHELF_MONITOR) $(PLAINNET) $(BASE)
 $(SHELVES):
-	@mkdir -p $(@D)
-	$(Q)$(CC) $(LDFLAGS) -Wl,--defsym=main=0 -o $@ $^ $(LIBS_NET) $(LIBS_BASE)
+	$(call link,-Wl$(comma)--defsym=main=0 $(LIB_uv))
 $(BUILD)/tests/unit-groupmgr: $(call tests_of,groupmgr) $(GROUPMGR) $(BASE) \
                                $(call objects,net/msgpack.c net/msgpack_scan.c) | $(SHELVES)
-	@$(if $(V),,echo "  LINK  $@")
-	$(Q)$(CC) $(LDFLAGS) -o $@ $^ -lcriterion $(LIBS_CLIENT) $(LIBS_BASE)
+	$(call link,$(LIB_criterion))
 $(BUILD)/tests/unit-consensus: $(call tests_of,consensus) $(CONSENSUS) $(NET) $(BASE)
-	@$(if $(V),,echo "  LINK  $@")
-	$(Q)$(CC) $(LDFLAGS) -o $@ $^ -lcriterion $(LIBS_NODE) $(LIBS_NET) $(LIBS_TLS) $(LIBS_BASE)
+	$(call link,$(LIB_criterion) $(LIBS_NODE))
 # Random lives of a log on real files: tests/log_lives/main.c.
 $(BUILD)/tests/log-lives: $(call tests_of,log_lives) $(CONSENSUS) $(NET) $(BASE)
-	@$(if $(V),,echo "  LINK  $@")
-	$(Q)$(CC) $(LDFLAGS) -o $@ $^ $(LIBS_NODE) $(LIBS_NET) $(LIBS_TLS) $(LIBS_BASE)
+	$(call link,$(LIBS_NODE))
 $(BUILD)/tests/unit-resources: $(call tests_of,resources) $(RESOURCES) $(NET) $(BASE) \
-        $(call objects,resources/driver/driver.c resources/driver/program.c resources/driver/secrets.c) | $(BUILD)/holdfast-monitor $(DRIVERS)
-	@$(if $(V),,echo "  LINK  $@")
-	$(Q)$(CC) $(LDFLAGS) -o $@ $^ -lcriterion $(LIBS_NET) $(LIBS_TLS) $(LIBS_BASE)
+        $(call objects,resources/driver/driver.c resources/driver/program.c resources/driver/secrets.c) | $(OUT)/holdfast-monitor $(DRIVERS)
+	$(call link,$(LIB_criterion) $(LIB_uv) $(LIB_tls))
 $(BUILD)/tests/unit-node: $(call tests_of,node) $(NODE) $(CONSENSUS) $(RESOURCES) $(GROUPMGR) $(NET) $(BASE)
-	@$(if $(V),,echo "  LINK  $@")
-	$(Q)$(CC) $(LDFLAGS) -o $@ $^ -lcriterion $(LIBS_NODE) $(LIBS_NET) $(LIBS_TLS) $(LIBS_BASE)
+	$(call link,$(LIB_criterion) $(LIBS_NODE))
 $(BUILD)/tests/unit-cli: $(call tests_of,cli) $(CLI) $(PROPERTIES) $(CLIENTNET) $(BASE)
-	@$(if $(V),,echo "  LINK  $@")
-	$(Q)$(CC) $(LDFLAGS) -o $@ $^ -lcriterion -ljansson $(LIBS_CLIENT) $(LIBS_TLS) $(LIBS_BASE)
+	$(call link,$(LIB_criterion) $(LIB_json) $(LIB_tls))
 $(BUILD)/tests/unit-web: $(call tests_of,web) $(WEB) $(CALLS) $(DEFINITION) $(PROPERTIES) $(CLIENTNET) $(BASE)
-	@$(if $(V),,echo "  LINK  $@")
-	$(Q)$(CC) $(LDFLAGS) -o $@ $^ -lcriterion $(LIBS_WEB) $(LIBS_CLIENT) $(LIBS_TLS) $(LIBS_BASE)
+	$(call link,$(LIB_criterion) $(LIBS_WEB))
 $(BUILD)/tests/unit-clusapi: $(call tests_of,clusapi) $(CLUSAPI) $(CLIENTNET) $(BASE)
-	@$(if $(V),,echo "  LINK  $@")
-	$(Q)$(CC) $(LDFLAGS) -o $@ $^ -lcriterion $(LIBS_CLIENT) $(LIBS_TLS) $(LIBS_BASE)
-$(BUILD)/tests/clusapi/%.o: CPPFLAGS += -Iclusapi/include -DHOLDFAST_C_PRINTF
+	$(call link,$(LIB_criterion) $(LIB_tls))
+$(BUILD)/tests/clusapi/%.o: FIRST += -Iclusapi/include -DHOLDFAST_C_PRINTF
 
 # `make unit-base` and its kin: build with sanitizers and run one part's tests.
 .PHONY: $(addprefix unit-,$(PARTS) cli clusapi web)
 $(addprefix unit-,$(PARTS) cli clusapi web):
-	@$(MAKE) --no-print-directory MODE=debug build/debug$(if $(filter-out gcc cc,$(CC)),-$(notdir $(CC)))/tests/$@
+	@+$(SUBMAKE) MODE=debug build/debug/tests/$@
 	LSAN_OPTIONS=suppressions=tests/lsan.supp:print_suppressions=0 \
-	    build/debug$(if $(filter-out gcc cc,$(CC)),-$(notdir $(CC)))/tests/$@
+	    build/debug/tests/$@
 
 # Each folder of tests/fuzz/corpus has its target tests/fuzz/NAME.c. corpus-NAME runs that over
 # files, without a fuzzer; fuzz-NAME is for MODE=fuzz. A target takes from the archive what it calls.
 CORPORA := $(patsubst tests/fuzz/corpus/%,%,$(wildcard tests/fuzz/corpus/*))
 FUZZED  := $(BUILD)/tests/fuzzed.a
-LIBS_FUZZED = -Wl,--as-needed $(LIBS_NODE) $(LIBS_NET) $(LIBS_TLS) -lexpat $(LIBS_BASE)
+LIBS_FUZZED = -Wl,--as-needed $(LIBS_NODE) $(call libs,expat)
 $(FUZZED): $(NODE) $(CONSENSUS) $(RESOURCES) $(GROUPMGR) $(NET) $(BASE) \
            $(call objects,$(wildcard definition/toml_*.c)) \
            $(call objects,tests/fuzz/fuzz.c web/json_read.c web/json_write.c $(addprefix resources/types/ocf/,describe.c metadata.c))
 	$(Q)rm -f $@ && $(AR) qcsT $@ $^
 $(CORPORA:%=$(BUILD)/tests/corpus-%): $(BUILD)/tests/corpus-%: \
         $(BUILD)/tests/fuzz/%.o $(BUILD)/tests/fuzz/run_corpus.o $(FUZZED)
-	@$(if $(V),,echo "  LINK  $@")
-	$(Q)$(CC) $(LDFLAGS) -o $@ $^ $(LIBS_FUZZED)
+	$(call link,$(LIBS_FUZZED))
 $(CORPORA:%=$(BUILD)/tests/fuzz-%): $(BUILD)/tests/fuzz-%: $(BUILD)/tests/fuzz/%.o $(FUZZED)
-	@$(if $(V),,echo "  LINK  $@")
-	$(Q)$(CC) $(LDFLAGS) -fsanitize=fuzzer -o $@ $^ $(LIBS_FUZZED)
+	$(call link,-fsanitize=fuzzer $(LIBS_FUZZED))
 
 .PHONY: toml-build
 toml-build: $(BUILD)/tests/toml-reprint
 $(BUILD)/tests/toml-reprint: $(call objects,tests/cluster/toml_reprint.c $(wildcard definition/toml_*.c)) $(BASE)
-	@$(if $(V),,echo "  LINK  $@")
-	$(Q)$(CC) $(LDFLAGS) -o $@ $^ $(LIBS_BASE)
+	$(call link)
 
 .PHONY: test tests-build
 tests-build: build faults-build $(UNITS) $(addprefix $(BUILD)/tests/corpus-,$(CORPORA)) $(BUILD)/tests/play-scenarios \
              $(BUILD)/tests/sim/sim $(BUILD)/tests/log-lives $(BUILD)/tests/bench/groupmgr chaos-build floods-build python-build \
              toml-build
 test:
-	@scripts/deps --tests
-	@$(MAKE) --no-print-directory -j$$(nproc) MODE=release build manuals faults-build chaos-build floods-build python-build \
+	@scripts/deps --check --test-all
+	@+$(SUBMAKE) MODE=release build manuals faults-build chaos-build floods-build python-build \
 	    toml-build
 	@scripts/test
 
 # `make log-lives SEEDS=n [FROM=s]`: random histories of a log on real files.
 .PHONY: log-lives
 log-lives:
-	@$(MAKE) --no-print-directory MODE=release build/release/tests/log-lives
+	@+$(SUBMAKE) MODE=release build/release/tests/log-lives
 	@build/release/tests/log-lives --seeds $(SEEDS) --from $(FROM)
 
 # `make test-kernel`: what only a kernel of one's own can show, on Debian's, emulated.
 .PHONY: test-kernel
 test-kernel:
-	@scripts/deps --kernel
-	@$(MAKE) --no-print-directory -j$$(nproc) MODE=release build manuals
-	@/usr/bin/python3 -m pytest -q -rs -p no:cacheprovider tests/kernel
+	@scripts/deps --check --kernel
+	@+$(SUBMAKE) MODE=release build manuals
+	@$(PYTEST) tests/kernel
 
 # `make test-types`: the resource types on machines in namespaces, with the tests that take long.
 .PHONY: test-types
 test-types:
-	@scripts/deps --tests
-	@$(MAKE) --no-print-directory -j$$(nproc) MODE=release build bench-failover-programs
-	@HOLDFAST_TEST_LONG=1 HOLDFAST_TEST_MODE=release /usr/bin/python3 -m pytest -q -rfEs \
-	    -p no:cacheprovider -n 2 --dist loadgroup tests/types tests/cluster/test_outcomes.py \
+	@scripts/deps --check --test-all
+	@+$(SUBMAKE) MODE=release build bench-failover-programs
+	@HOLDFAST_TEST_LONG=1 HOLDFAST_TEST_MODE=release $(PYTEST) \
+	    -n 2 --dist loadgroup tests/types tests/cluster/test_outcomes.py \
 	    tests/chaos/test_mixed.py
 
 # `make test-times`: the tests of clusters that promise a time or keep a lease, held to that time
 # and to the profile's own lease. One at a time, for a quiet machine.
 .PHONY: test-times
 test-times:
-	@scripts/deps --tests
-	@$(MAKE) --no-print-directory -j$$(nproc) MODE=release build faults-build
-	@HOLDFAST_TEST_LONG=1 HOLDFAST_TEST_MODE=release /usr/bin/python3 -m pytest -q -rfEs \
-	    -p no:cacheprovider $(patsubst %,tests/cluster/test_%.py,addresses all_killed control copies \
+	@scripts/deps --check --test-all
+	@+$(SUBMAKE) MODE=release build faults-build
+	@HOLDFAST_TEST_LONG=1 HOLDFAST_TEST_MODE=release $(PYTEST) \
+	    $(patsubst %,tests/cluster/test_%.py,addresses all_killed control copies \
 	    daemon_killed disk_full disk_hangs large_state membership patience restart two_nodes)
 
 # `make test-security`: identities, rights and limits, with the tests that take long. One at a time:
 # some of them measure.
 .PHONY: test-security
 test-security:
-	@scripts/deps --tests
-	@$(MAKE) --no-print-directory -j$$(nproc) MODE=release build faults-build
-	@HOLDFAST_TEST_LONG=1 HOLDFAST_TEST_MODE=release /usr/bin/python3 -m pytest -q -rfEs \
-	    -p no:cacheprovider tests/security
+	@scripts/deps --check --test-all
+	@+$(SUBMAKE) MODE=release build faults-build
+	@HOLDFAST_TEST_LONG=1 HOLDFAST_TEST_MODE=release $(PYTEST) \
+	    tests/security
 
 # `make test-web`: holdfast-web and its page, with the tests that take long. One at a time: some of
 # them measure.
 .PHONY: test-web
 test-web:
-	@scripts/deps --tests
-	@$(MAKE) --no-print-directory -j$$(nproc) MODE=release build
-	@HOLDFAST_TEST_LONG=1 HOLDFAST_TEST_MODE=release /usr/bin/python3 -m pytest -q -rfEs \
-	    -p no:cacheprovider tests/web tests/cluster/test_risk.py
+	@scripts/deps --check --test-all
+	@+$(SUBMAKE) MODE=release build
+	@HOLDFAST_TEST_LONG=1 HOLDFAST_TEST_MODE=release $(PYTEST) \
+	    tests/web tests/cluster/test_risk.py
 
 # `make pictures`: those of docs/console.md, from live clusters.
 .PHONY: pictures
 pictures:
-	@scripts/deps --tests
-	@$(MAKE) --no-print-directory -j$$(nproc) MODE=release build
+	@scripts/deps --check --test-all
+	@+$(SUBMAKE) MODE=release build
 	@HOLDFAST_TEST_MODE=release /usr/bin/python3 -B tests/web/pictures.py docs/pictures
 
 # `make lint`: the linters, on what has changed (docs/internals/testing.md).
 .PHONY: lint
-lint:
-	@scripts/deps --tests
+lint: spellings
+	@scripts/deps --check --lint
 	@scripts/lint
 
 # What scripts/faults preloads into a node. Never with sanitizers: the services that a
 # node runs are programs without them.
 .PHONY: faults-build
 faults-build: $(BUILD)/tests/faults-shim.so
-$(BUILD)/tests/faults-shim.so: tests/faults/shim.c
+$(BUILD)/tests/faults-shim.so: tests/faults/shim.c $(BUILD)/flags
 	@mkdir -p $(@D)
 	@$(if $(V),,echo "  LINK  $@")
-	$(Q)$(CC) $(CPPFLAGS) $(filter-out -fsanitize% -fno-sanitize%,$(CFLAGS)) -shared -o $@ $<
+	$(Q)$(filter-out -fsanitize% -fno-sanitize%,$(COMPILER) $(OWN_LDFLAGS) $(LDFLAGS)) -MMD -MP -shared -o $@ $<
 
 # `make valgrind`: the unit tests once more, without sanitizers, under valgrind.
 .PHONY: valgrind
 valgrind:
-	@scripts/deps --tests
-	@$(MAKE) --no-print-directory -j$$(nproc) MODE=valgrind tests-build
+	@scripts/deps --check --test-all
+	@+$(SUBMAKE) MODE=valgrind tests-build
 	@scripts/valgrind
 
 # `make fuzz`: each fuzzer for SECONDS, or all of them within TOTAL seconds, on one core. New inputs
 # and findings go to build/fuzz.
 .PHONY: fuzz
 fuzz:
-	@scripts/deps --tests
+	@scripts/deps --check --test-all
 	@scripts/fuzz $(if $(TOTAL),--total $(TOTAL),$(or $(SECONDS),60)) $(ONLY)
 
 # `make docker-test`: the cluster of docker-compose.yml under faults.
@@ -350,10 +396,12 @@ docker-test:
 
 # --------------------------------------------------------------- using it
 .PHONY: run install
-# What the guest needs is installed during the build. If it cannot be, the demo says so.
+# Only root can run the demo's guest. If its packages cannot be installed, the demo leaves it out.
 run:
 	@scripts/deps
-	@scripts/deps --demo & $(MAKE) --no-print-directory -j$$(nproc) build; built=$$?; wait; exit $$built
+	@[ "$$(id -u)" != 0 ] || scripts/deps --run || true
+	@+$(SUBMAKE) MODE=release build
+	@$(GIVE_BACK)
 	@scripts/demo
 
 # Where `make install` puts things; DESTDIR goes before all of it.
@@ -363,20 +411,25 @@ MANDIR     = $(PREFIX)/share/man
 COMPLETION = $(PREFIX)/share/bash-completion/completions
 SAMPLE     = $(PREFIX)/share/holdfast/holdfast.conf
 MONITORING = $(notdir $(wildcard monitoring/*))
-# Debian's Python looks in python3 below /usr, and in python3.N below /usr/local.
-PYTHON_NAME = $(if $(filter /usr,$(PREFIX)),python3,$(notdir $(realpath /usr/bin/python3)))
-PYTHONDIR  = $(PREFIX)/lib/$(PYTHON_NAME)/dist-packages
+DOCDIR     = $(PREFIX)/share/doc/holdfast
+DOCS       = README.md $(wildcard CHANGELOG.md) LICENSE LICENSE.GPL $(shell find docs -type f)
+HEADERS    = $(sort $(wildcard clusapi/include/*.[hH]) $(SPELLINGS))
+# The directory below PREFIX in which Python looks for packages, or else the customary one.
+PYTHONDIR  = $(eval PYTHONDIR := $(shell /usr/bin/python3 -c 'import site, sys; \
+    lib = sys.argv[1].rstrip("/") + "/lib/"; \
+    known = [d for d in site.getsitepackages() if d.startswith(lib)]; \
+    print((known or [lib + "python%d.%d/site-packages" % sys.version_info[:2]])[0])' $(PREFIX)))$(PYTHONDIR)
 PYTHON_PARTS = $(patsubst python/%,%,$(wildcard python/holdfast/*.py python/holdfast/*/*.py)) holdfast/py.typed
 INSTALLED  = $(PREFIX)/sbin/holdfastd $(PREFIX)/sbin/holdfast-monitor $(PREFIX)/bin/holdfast \
     $(LIBDIR)/libclusapi.so.0 $(LIBDIR)/libclusapi.so $(LIBDIR)/pkgconfig/clusapi.pc \
-    $(addprefix $(PREFIX)/include/clusapi/,$(notdir $(wildcard clusapi/include/*.[hH]))) \
+    $(addprefix $(PREFIX)/include/clusapi/,$(notdir $(HEADERS))) \
     $(MANDIR)/man1/holdfast.1 $(MANDIR)/man5/holdfast.conf.5 $(MANDIR)/man8/holdfastd.8 \
     $(MANDIR)/man8/holdfast-monitor.8 $(COMPLETION)/holdfast $(UNITDIR)/holdfastd.service $(SAMPLE) \
     $(PREFIX)/bin/holdfast-faults $(MANDIR)/man1/holdfast-faults.1 $(COMPLETION)/holdfast-faults \
     $(addprefix $(PREFIX)/lib/holdfast/drivers/,$(DRIVER_NAMES)) $(dir $(SAMPLE))replicated-postgresql \
     $(addprefix $(dir $(SAMPLE)),$(MONITORING)) \
     $(addprefix $(FAULTS)/,$(FAULTS_PARTS) faults-shim.so cluster docker-compose.yml) \
-    $(addprefix $(PYTHONDIR)/,$(PYTHON_PARTS))
+    $(addprefix $(PYTHONDIR)/,$(PYTHON_PARTS)) $(addprefix $(DOCDIR)/,$(DOCS))
 INSTALLED += $(PREFIX)/sbin/holdfast-web $(MANDIR)/man8/holdfast-web.8 $(UNITDIR)/holdfast-web.service \
     $(PREFIX)/lib/sysusers.d/holdfast.conf $(addprefix $(PREFIX)/lib/holdfast/alerts/,mail webhook)
 INSTALLED += $(PREFIX)/lib/holdfast/holdfast-web-login $(PREFIX)/lib/pam.d/holdfast \
@@ -391,23 +444,26 @@ to = install -D -m $(1) $(2) $(DESTDIR)$(3)
 manuals: $(BUILD)/manuals/holdfast.1
 $(BUILD)/manuals/holdfast.1: scripts/manuals docs/configuration.md docs/when-things-fail.md docs/faults.md \
                              docs/web.md tests/faults/command.py $(PROGRAMS)
-	@scripts/manuals $(BUILD) $(@D)
+	@scripts/manuals $(OUT) $(@D)
 
-.PHONY: install-programs install-files install-faults install-python uninstall deb
+.PHONY: install-build install-programs install-files install-faults install-python install-docs \
+    uninstall deb portable
 install:
-	@scripts/deps
-	@$(MAKE) --no-print-directory -j$$(nproc) build
+	@scripts/deps --check
+	@+$(SUBMAKE) install-build
+	@$(GIVE_BACK)
 	@$(MAKE) --no-print-directory install-files
-	@$(if $(DESTDIR),,scripts/installed $(PREFIX))
+	@$(if $(DESTDIR),,scripts/installed $(PREFIX) $(LIBDIR) $(PYTHONDIR))
+install-build: build faults-build manuals
 # What a machine needs to run a node and control a cluster: all of it in a container.
 install-programs: build
-	$(call to,755,$(BUILD)/holdfastd,$(PREFIX)/sbin/holdfastd)
-	$(call to,755,$(BUILD)/holdfast-monitor,$(PREFIX)/sbin/holdfast-monitor)
-	$(call to,755,$(BUILD)/holdfast-web,$(PREFIX)/sbin/holdfast-web)
+	$(call to,755,$(OUT)/holdfastd,$(PREFIX)/sbin/holdfastd)
+	$(call to,755,$(OUT)/holdfast-monitor,$(PREFIX)/sbin/holdfast-monitor)
+	$(call to,755,$(OUT)/holdfast-web,$(PREFIX)/sbin/holdfast-web)
 	install -D -t $(DESTDIR)$(PREFIX)/lib/holdfast/alerts web/alerts/senders/*
-	$(call to,755,$(BUILD)/holdfast,$(PREFIX)/bin/holdfast)
-	$(foreach name,$(DRIVER_NAMES),$(call to,755,$(BUILD)/drivers/$(name),$(PREFIX)/lib/holdfast/drivers/$(name)) &&) true
-	$(call to,644,$(BUILD)/libclusapi.so,$(LIBDIR)/libclusapi.so.0)
+	$(call to,755,$(OUT)/holdfast,$(PREFIX)/bin/holdfast)
+	$(foreach name,$(DRIVER_NAMES),$(call to,755,$(OUT)/drivers/$(name),$(PREFIX)/lib/holdfast/drivers/$(name)) &&) true
+	$(call to,644,$(OUT)/libclusapi.so,$(LIBDIR)/libclusapi.so.0)
 	$(call to,644,scripts/holdfast.bash-completion,$(COMPLETION)/holdfast)
 install-faults: faults-build
 	$(call to,755,scripts/faults,$(PREFIX)/bin/holdfast-faults)
@@ -419,15 +475,17 @@ install-faults: faults-build
 	$(call to,644,docker-compose.yml,$(FAULTS)/docker-compose.yml)
 install-python:
 	$(foreach part,$(PYTHON_PARTS),$(call to,644,python/$(part),$(PYTHONDIR)/$(part)) &&) true
-install-files: install-programs install-faults install-python manuals
+install-docs:
+	$(Q)$(foreach file,$(DOCS),$(call to,644,$(file),$(DOCDIR)/$(file)) &&) true
+install-files: install-programs install-faults install-python install-docs manuals
 	ln -sf libclusapi.so.0 $(DESTDIR)$(LIBDIR)/libclusapi.so
 	install -d $(DESTDIR)$(PREFIX)/include/clusapi $(DESTDIR)$(LIBDIR)/pkgconfig $(DESTDIR)$(UNITDIR)
-	install -m 644 clusapi/include/*.[hH] $(DESTDIR)$(PREFIX)/include/clusapi
-	sed -e 's|@includedir@|$(PREFIX)/include/clusapi|' -e 's|@libdir@|$(LIBDIR)|' \
+	install -m 644 $(HEADERS) $(DESTDIR)$(PREFIX)/include/clusapi
+	sed -e 's|@version@|$(VERSION)|' -e 's|@includedir@|$(PREFIX)/include/clusapi|' -e 's|@libdir@|$(LIBDIR)|' \
 	    clusapi/clusapi.pc.in > $(DESTDIR)$(LIBDIR)/pkgconfig/clusapi.pc
 	sed -e 's|@sbindir@|$(PREFIX)/sbin|' scripts/holdfastd.service.in > $(DESTDIR)$(UNITDIR)/holdfastd.service
 	sed -e 's|@sbindir@|$(PREFIX)/sbin|' scripts/holdfast-web.service.in > $(DESTDIR)$(UNITDIR)/holdfast-web.service
-	$(call to,755,$(BUILD)/holdfast-web-login,$(PREFIX)/lib/holdfast/holdfast-web-login)
+	$(call to,755,$(OUT)/holdfast-web-login,$(PREFIX)/lib/holdfast/holdfast-web-login)
 	$(call to,644,scripts/holdfast-web-login.socket,$(UNITDIR)/holdfast-web-login.socket)
 	sed -e 's|@libexecdir@|$(PREFIX)/lib/holdfast|' scripts/holdfast-web-login@.service.in \
 	    > $(DESTDIR)$(UNITDIR)/holdfast-web-login@.service
@@ -449,13 +507,20 @@ uninstall:
 	rm -rf $(addprefix $(DESTDIR)$(PYTHONDIR)/holdfast,/__pycache__ /windll/__pycache__)
 	@rmdir $(DESTDIR)$(PREFIX)/include/clusapi $(DESTDIR)$(dir $(SAMPLE)) \
 	    $(addprefix $(DESTDIR)$(PYTHONDIR)/holdfast,/windll /) \
+	    $(addprefix $(DESTDIR)$(DOCDIR)/,$(shell find docs -depth -type d)) $(DESTDIR)$(DOCDIR) \
 	    $(addprefix $(DESTDIR)$(FAULTS),/faults /chaos /drivers /alerts /) 2>/dev/null || true
 
 # `make deb`: five Debian packages in build/deb.
 deb:
-	@scripts/deps --deb
-	@$(MAKE) --no-print-directory -j$$(nproc) MODE=release build
+	@scripts/deps --check --deb
+	@+$(SUBMAKE) MODE=release build faults-build manuals
 	@scripts/deb
+
+# `make portable`: a tarball and .rpm packages for glibc 2.34 and later, in build/portable.
+portable:
+	@scripts/deps --check --portable
+	@+$(SUBMAKE) MODE=release build faults-build manuals
+	@scripts/portable
 
 help:
 	@echo "make            build (installing what is missing first)"
@@ -493,10 +558,12 @@ help:
 	@echo "make clean      remove build/"
 
 .PHONY: deps clean
+# `make deps FOR="test-all portable"`: what these targets need; without FOR, what `make` needs.
 deps:
-	@scripts/deps
+	@scripts/deps $(addprefix --,$(FOR))
 clean:
 	rm -rf build
+	@grep -ls 'Made from clusapi/spellings' $(SPELLINGS) | xargs rm -f
 
 -include $(shell find $(BUILD) -name '*.d' 2>/dev/null)
 
@@ -507,48 +574,43 @@ bench_objects = $(call objects,$(addprefix tests/bench/,$(1)))
 $(BUILD)/tests/bench/load: $(call bench_objects,load.c request.c latencies.c tool.c) $(GROUPMGR)
 $(BUILD)/tests/bench/flood: $(call bench_objects,flood.c tool.c)
 $(BUILD)/tests/bench/load $(BUILD)/tests/bench/flood: $(CLIENTNET) $(BASE)
-	@$(if $(V),,echo "  LINK  $@")
-	$(Q)$(CC) $(LDFLAGS) -o $@ $^ $(LIBS_CLIENT) $(LIBS_TLS) $(LIBS_BASE)
+	$(call link,$(LIB_tls))
 $(BUILD)/tests/bench/libraft: $(call bench_objects,libraft.c latencies.c) $(BASE)
-	@$(if $(V),,echo "  LINK  $@")
-	$(Q)$(CC) $(LDFLAGS) -o $@ $^ -lraft -luv $(LIBS_BASE)
+	$(call link,$(LIB_raft) $(LIB_uv))
 
 $(BUILD)/tests/bench/groupmgr: $(call bench_objects,groupmgr.c) $(GROUPMGR) \
                                $(NODE) $(CONSENSUS) $(RESOURCES) $(NET) $(BASE)
-	@$(if $(V),,echo "  LINK  $@")
-	$(Q)$(CC) $(LDFLAGS) -o $@ $^ $(LIBS_NODE) $(LIBS_NET) $(LIBS_TLS) $(LIBS_BASE)
+	$(call link,$(LIBS_NODE))
 
 $(BUILD)/tests/bench/ending: $(call bench_objects,ending.c) $(RESOURCES) $(PLAINNET) $(BASE)
-	@$(if $(V),,echo "  LINK  $@")
-	$(Q)$(CC) $(LDFLAGS) -o $@ $^ $(LIBS_NET) $(LIBS_BASE)
+	$(call link,$(LIB_uv))
 
 $(BUILD)/tests/bench/beat: $(call bench_objects,beat.c)
-	@$(if $(V),,echo "  LINK  $@")
-	$(Q)$(CC) $(LDFLAGS) -o $@ $^
+	$(call link)
 
 # `make bench-failover`: CASE="owner-killed cut", RUNS=10, PROFILE=fast, ARGS= what else
 # scripts/bench-failover takes.
 .PHONY: bench-failover bench-failover-programs
 bench-failover-programs: build $(BUILD)/tests/bench/beat
 bench-failover:
-	@scripts/deps --tests
-	@$(MAKE) --no-print-directory MODE=release bench-failover-programs
+	@scripts/deps --check --test-all
+	@+$(SUBMAKE) MODE=release bench-failover-programs
 	@scripts/bench-failover $(if $(CASE),--case $(CASE)) $(if $(RUNS),--runs $(RUNS)) \
 	    $(if $(PROFILE),--profile $(PROFILE)) $(ARGS)
 
 # `make bench-groupmgr`: what decisions cost with 8,000 groups on 64 nodes.
 .PHONY: bench-groupmgr
 bench-groupmgr:
-	@scripts/deps
-	@$(MAKE) --no-print-directory MODE=release build/release/tests/bench/groupmgr
+	@scripts/deps --check
+	@+$(SUBMAKE) MODE=release build/release/tests/bench/groupmgr
 	@build/release/tests/bench/groupmgr $(if $(CHECK),--check)
 
 # `make bench-sizes`: a cluster as large as docs/sizes.md says, checked. ARGS= what else
 # scripts/bench-sizes takes.
 .PHONY: bench-sizes
 bench-sizes:
-	@scripts/deps --tests
-	@$(MAKE) --no-print-directory MODE=release build
+	@scripts/deps --check --test-all
+	@+$(SUBMAKE) MODE=release build
 	@scripts/bench-sizes $(ARGS)
 	@HOLDFAST_TEST_MODE=release HOLDFAST_TEST_STATE_MB=256 /usr/bin/python3 -m pytest -q \
 	    -p no:cacheprovider -k fits_into tests/cluster/test_large_state.py
@@ -556,15 +618,15 @@ bench-sizes:
 # `make bench-processes`: a thousand processes on one node, their start and idle cost, checked.
 .PHONY: bench-processes
 bench-processes:
-	@scripts/deps --tests
-	@$(MAKE) --no-print-directory MODE=release build
+	@scripts/deps --check --test-all
+	@+$(SUBMAKE) MODE=release build
 	@scripts/bench-processes $(ARGS)
 
 # `make bench-ending`: how long hundreds of services take to be gone (resources/monitor/lease.h).
 .PHONY: bench-ending
 bench-ending:
-	@scripts/deps
-	@$(MAKE) --no-print-directory MODE=release build/release/tests/bench/ending
+	@scripts/deps --check
+	@+$(SUBMAKE) MODE=release build/release/tests/bench/ending
 	@build/release/tests/bench/ending $(RUNS)
 
 # `make bench-floods`: callers that misbehave, SECONDS=60 of each kind on each node, checked. ARGS=
@@ -572,15 +634,15 @@ bench-ending:
 .PHONY: bench-floods floods-build
 floods-build: build $(BUILD)/tests/bench/load $(BUILD)/tests/bench/flood
 bench-floods:
-	@scripts/deps --tests
-	@$(MAKE) --no-print-directory MODE=release floods-build
+	@scripts/deps --check --test-all
+	@+$(SUBMAKE) MODE=release floods-build
 	@scripts/bench-floods --seconds $(or $(SECONDS),60) $(ARGS)
 
 .PHONY: bench bench-programs
 bench-programs: build $(BUILD)/tests/bench/load $(BUILD)/tests/bench/libraft
 bench:
-	@scripts/deps --bench
-	@$(MAKE) --no-print-directory MODE=release bench-programs
+	@scripts/deps --check --bench
+	@+$(SUBMAKE) MODE=release bench-programs
 	@scripts/bench $(BENCH)
 
 # ---- simulation
@@ -600,7 +662,6 @@ SIM_OBJECTS := $(patsubst %.c,$(BUILD)/sim/%.o,$(SIM_PRODUCT)) \
     $(patsubst %.c,$(BUILD)/%.o,$(wildcard tests/sim/*.c))
 SIM_WRAPPED := relay_serve_propose pulse_on_renewal marks_on_reached \
     cluster_apply consensus_open guard_open guard_close transport_open transport_send lease_set data_dir_condemn
-comma := ,
 # Limits that a real cluster reaches after minutes, or with thousands of clients.
 SIM_NAMES := $(BUILD)/sim/include/groupmgr/names.h
 SIM_LIMITS := SESSIONS_MAX=65536:48 SESSION_IDLE_MS_MIN=60000:20000 CALL_MS_MAX=30000:10000
@@ -612,40 +673,37 @@ $(SIM_NAMES): groupmgr/names.h Makefile
 	    grep -q "$$from," $@.new && sed -i "s/$$from,/$$to,/" $@.new || \
 	        { echo "$<: no $$from to make smaller"; exit 1; }; done
 	@mv $@.new $@
-$(BUILD)/sim/%.o: %.c tests/sim/redirect.h
-	@mkdir -p $(@D)
-	@$(if $(V),,echo "  CC    $@")
-	$(Q)$(CC) $(CPPFLAGS) -include tests/sim/redirect.h $(CFLAGS) -c -o $@ $<
-$(BUILD)/sim/consensus/guard_commit.o: CPPFLAGS += -DTURN_BYTES=400
-$(BUILD)/sim/consensus/state_machine.o: CPPFLAGS += -DAT_ONCE_BYTES=800 -DLATER_BYTES=400
-$(BUILD)/sim/groupmgr/state/record.o $(BUILD)/sim/groupmgr/state/session.o: CPPFLAGS += -DFULL_TABLE_LOG2=5U
-$(BUILD)/sim/groupmgr/rules/rescue.o: CPPFLAGS += -DGROUPS_A_TURN=2
-$(BUILD)/sim/node/executor_looks.o: CPPFLAGS += -DLOOKS_A_TURN=5
-$(BUILD)/sim/consensus/guard_messages.o $(BUILD)/sim/consensus/parts.o: CPPFLAGS += -DPART_BYTES=2000
-$(BUILD)/sim/consensus/pieces.o: CPPFLAGS += -DPIECE_BYTES=700
+$(BUILD)/sim/%.o: LAST += -include tests/sim/redirect.h
+$(BUILD)/sim/%.o: %.c tests/sim/redirect.h $(BUILD)/flags
+	$(compile)
+$(BUILD)/sim/consensus/guard_commit.o: FIRST += -DTURN_BYTES=400
+$(BUILD)/sim/consensus/state_machine.o: FIRST += -DAT_ONCE_BYTES=800 -DLATER_BYTES=400
+$(BUILD)/sim/groupmgr/state/record.o $(BUILD)/sim/groupmgr/state/session.o: FIRST += -DFULL_TABLE_LOG2=5U
+$(BUILD)/sim/groupmgr/rules/rescue.o: FIRST += -DGROUPS_A_TURN=2
+$(BUILD)/sim/node/executor_looks.o: FIRST += -DLOOKS_A_TURN=5
+$(BUILD)/sim/consensus/guard_messages.o $(BUILD)/sim/consensus/parts.o: FIRST += -DPART_BYTES=2000
+$(BUILD)/sim/consensus/pieces.o: FIRST += -DPIECE_BYTES=700
 $(BUILD)/sim/node/own_id.o $(BUILD)/sim/node/own_join.o $(BUILD)/sim/node/data_dir.o $(BUILD)/sim/node/recovery.o \
     $(BUILD)/sim/node/key_store.o \
-    $(BUILD)/tests/sim/folder.o $(BUILD)/tests/sim/wait.o: CPPFLAGS += -DSIM_FOLDER
+    $(BUILD)/tests/sim/folder.o $(BUILD)/tests/sim/wait.o: FIRST += -DSIM_FOLDER
 SIM_LIMITED := $(BUILD)/sim/groupmgr/state/session.o $(BUILD)/sim/groupmgr/restore.o \
     $(BUILD)/sim/node/relay_changes.o $(BUILD)/sim/node/api/query.o \
     $(BUILD)/tests/sim/client.o $(BUILD)/tests/sim/generate.o
 $(SIM_LIMITED): $(SIM_NAMES)
-$(SIM_LIMITED): CPPFLAGS := -I$(BUILD)/sim/include $(CPPFLAGS)
+$(SIM_LIMITED): FIRST += -I$(BUILD)/sim/include
 $(BUILD)/sim/resources/monitor_link.o $(BUILD)/sim/resources/monitor/lease.o $(BUILD)/sim/resources/monitor/watchdog.o \
     $(BUILD)/sim/node/data_dir.o \
     $(BUILD)/tests/sim/loop.o $(BUILD)/tests/sim/watchdog.o: \
-    CPPFLAGS += -DSIM_FILES
+    FIRST += -DSIM_FILES
 $(BUILD)/tests/sim/sim: $(SIM_OBJECTS)
-	@$(if $(V),,echo "  LINK  $@")
-	$(Q)$(CC) $(LDFLAGS) $(addprefix -Wl$(comma)--wrap=,$(SIM_WRAPPED)) -o $@ $^ \
-	    -lraft -lmsgpackc -lz $(LIBS_TLS) $(LIBS_BASE)
+	$(call link,$(addprefix -Wl$(comma)--wrap=,$(SIM_WRAPPED)) $(LIB_raft) $(LIB_z) $(LIB_tls))
 
 # `make sim SEEDS=n [FROM=s]`: fresh histories on all cores.
 SEEDS = 200
 FROM  = 1
 .PHONY: sim
 sim:
-	@$(MAKE) --no-print-directory MODE=release build/release/tests/sim/sim
+	@+$(SUBMAKE) MODE=release build/release/tests/sim/sim
 	@build/release/tests/sim/sim --seeds $(SEEDS) --from $(FROM) --jobs $$(nproc)
 # ---- elections
 # A hundred changes of leader in a row, under load, in each profile: no healthy
@@ -653,8 +711,8 @@ sim:
 ELECTIONS = 100
 .PHONY: elections
 elections:
-	@scripts/deps
-	@$(MAKE) --no-print-directory MODE=release build
+	@scripts/deps --check
+	@+$(SUBMAKE) MODE=release build
 	@HOLDFAST_TEST_MODE=release HOLDFAST_TEST_ELECTIONS=$(ELECTIONS) \
 	    /usr/bin/python3 -m pytest -q -s -p no:cacheprovider tests/cluster/test_elections.py
 
@@ -664,8 +722,8 @@ elections:
 KILLS = 50
 .PHONY: notifications
 notifications:
-	@scripts/deps --tests
-	@$(MAKE) --no-print-directory MODE=release build
+	@scripts/deps --check --test-all
+	@+$(SUBMAKE) MODE=release build
 	@HOLDFAST_TEST_MODE=release HOLDFAST_TEST_KILLS=$(KILLS) \
 	    /usr/bin/python3 -m pytest -q -s -p no:cacheprovider tests/cluster/test_notifications.py
 
@@ -675,12 +733,11 @@ notifications:
 SCENARIOS = $(sort $(wildcard tests/scenarios/*$(ONLY)*.txt))
 $(BUILD)/tests/play-scenarios: $(call objects,$(wildcard tests/scenarios/*.c) tests/groupmgr/tree.c) \
                                $(call objects,$(wildcard node/stories/*.c)) $(GROUPMGR) $(BASE)
-	@$(if $(V),,echo "  LINK  $@")
-	$(Q)$(CC) $(LDFLAGS) -o $@ $^ $(LIBS_BASE)
+	$(call link)
 .PHONY: scenarios
 scenarios:
-	@$(MAKE) --no-print-directory MODE=debug build/debug$(if $(filter-out gcc cc,$(CC)),-$(notdir $(CC)))/tests/play-scenarios
-	@build/debug$(if $(filter-out gcc cc,$(CC)),-$(notdir $(CC)))/tests/play-scenarios $(if $(ACCEPT),--accept) $(SCENARIOS)
+	@+$(SUBMAKE) MODE=debug build/debug/tests/play-scenarios
+	@build/debug/tests/play-scenarios $(if $(ACCEPT),--accept) $(SCENARIOS)
 
 # ---- chaos
 # Real clusters broken at random under load, then judged (docs/internals/simulation.md).
@@ -688,14 +745,13 @@ scenarios:
 # engine first.
 CHAOS := $(BUILD)/tests/chaos-service $(BUILD)/tests/chaos-standstill
 $(CHAOS): $(BUILD)/tests/chaos-%: $(BUILD)/tests/chaos/%.o
-	@$(if $(V),,echo "  LINK  $@")
-	$(Q)$(CC) $(LDFLAGS) -o $@ $^
+	$(call link)
 .PHONY: chaos-build
 chaos-build: $(CHAOS)
 .PHONY: chaos
 chaos:
-	@scripts/deps --tests
-	@$(MAKE) --no-print-directory MODE=release build faults-build chaos-build
+	@scripts/deps --check --test-all
+	@+$(SUBMAKE) MODE=release build faults-build chaos-build
 	@$(if $(filter containers,$(BACKEND)),scripts/docker-engine) scripts/chaos $(if $(SEED),--seed $(SEED)) --minutes $(or $(MINUTES),2) \
 	    $(if $(BACKEND),--backend $(BACKEND)) --nodes $(or $(NODES),3) \
 	    $(if $(PROFILE),--profile $(PROFILE))
@@ -705,14 +761,14 @@ chaos:
 # ONLY=UNORDERED` does one variant.
 .PHONY: model
 model:
-	@scripts/deps --model
+	@scripts/deps --check --model
 	@nice -n 10 scripts/model $(ONLY)
 
 # ---- upgrades
 # Nodes of the last release beside today's, which scripts/released builds from the history.
 .PHONY: upgrade
 upgrade:
-	@scripts/deps --tests
-	@$(MAKE) --no-print-directory MODE=release build build/release/tests/sim/sim
+	@scripts/deps --check --test-all
+	@+$(SUBMAKE) MODE=release build build/release/tests/sim/sim
 	@released=$$(scripts/released) && HOLDFAST_RELEASED=$$released HOLDFAST_TEST_MODE=release \
 	    /usr/bin/python3 -m pytest -q -p no:cacheprovider tests/upgrade

@@ -1,1 +1,0 @@
-#include "windows.h" /* Programs for Windows include it by this name, too. */

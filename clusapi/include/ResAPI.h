@@ -1,1 +1,0 @@
-#include "resapi.h" /* Programs for Windows include it by this name, too. */

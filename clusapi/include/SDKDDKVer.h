@@ -1,1 +1,0 @@
-#include "sdkddkver.h" /* Programs for Windows include it by this name, too. */

@@ -1,1 +1,0 @@
-#include "tchar.h" /* Programs for Windows include it by this name, too. */

@@ -1,1 +1,0 @@
-#include "winsock2.h" /* Programs for Windows include it by this name, too. */
