@@ -8,7 +8,9 @@ FROM debian:bookworm-slim AS build
 WORKDIR /src
 # Alone, so that a change of the sources does not install the packages again.
 COPY scripts/deps scripts/deps
-RUN scripts/deps
+# The second stage takes libraft from the backports, too, by this list.
+RUN echo "deb http://deb.debian.org/debian bookworm-backports main" >/etc/apt/sources.list.d/backports.list \
+    && scripts/deps
 COPY . .
 # Of the drivers only those are kept that need neither a library nor a daemon of the machine.
 RUN make -j"$(nproc)" build && make install-programs DESTDIR=/out PREFIX=/usr \
@@ -30,12 +32,12 @@ COPY --from=build /etc/apt/sources.list.d /etc/apt/sources.list.d
 COPY --from=build /libraft-version /usr/share/holdfast/libraft-version
 RUN apt-get update \
     && DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends \
-       libuv1 libmsgpackc2 libinih1 libjansson4 libgnutls30 libmicrohttpd12 zlib1g tini \
+       libuv1 libinih1 libjansson4 libgnutls30 libmicrohttpd12 zlib1g tini \
        $(cat /usr/share/holdfast/libraft-version) python3 \
     && rm -rf /var/lib/apt/lists/* /var/cache/apt/* /var/log/apt /var/log/dpkg.log
 COPY --from=build /out /
 # As base/version.h has it.
-ARG VERSION=0.1.0
+ARG VERSION=0.2.0
 LABEL org.opencontainers.image.title="Holdfast" \
       org.opencontainers.image.description="A failover cluster manager: one node" \
       org.opencontainers.image.version="$VERSION" \

@@ -33,7 +33,7 @@ def why_no_guests() -> str:
     """Why there can be no guests here; "" if there can."""
     programs = ["/usr/sbin/libvirtd", "virsh", "qemu-system-x86_64", "nasm"]
     missing = [program for program in programs if not shutil.which(program)]
-    return f"guests need {', '.join(missing)}: scripts/deps --tests" if missing else ""
+    return f"guests need {', '.join(missing)}: make deps FOR=test-all" if missing else ""
 
 
 def start_libvirt(host: Host) -> None:

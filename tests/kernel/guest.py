@@ -39,7 +39,7 @@ def why_not() -> str:
     """Why there can be no guest here; "" if there can."""
     for program in ("qemu-system-x86_64", "modprobe", "cpio", "mkfs.ext4"):
         if shutil.which(program) is None:
-            return f"{program} is missing: scripts/deps --kernel"
+            return f"{program} is missing: make deps FOR=kernel"
     if not os.path.exists("/dev/net/tun"):
         return "the network of a guest needs /dev/net/tun"
     return machines.why_not()

@@ -159,6 +159,6 @@ def test_the_packages_are_sound(tmp_path: pathlib.Path) -> None:
     assert "./usr/lib/python3/dist-packages/holdfast/py.typed" in run("dpkg-deb", "-c", debs[4])
     assert "python3/" not in run("dpkg-deb", "-c", debs[1])
     depends = run("dpkg-deb", "-f", debs[1], "Depends")
-    assert re.search(r"libraft0 \(>= 0\.22", depends)
+    assert re.search(r"libraft0 \(>= 0\.22\.1", depends)
     if shutil.which("lintian"):
         run("lintian", "--fail-on", "error", "--allow-root", *debs)

@@ -68,7 +68,7 @@ CONTROLS = ("button", "textbox", "searchbox", "checkbox", "combobox", "slider", 
 
 def program(name):
     found = shutil.which(name)
-    assert found, f"{name} is not installed; scripts/deps --tests does it"
+    assert found, f"{name} is not installed; make deps FOR=test-all does it"
     return found
 
 
