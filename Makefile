@@ -87,7 +87,7 @@ comma := ,
 SUBMAKE = $(MAKE) --no-print-directory $(if $(filter -j%,$(MAKEFLAGS)),,-j$(or $(JOBS),$$(nproc)))
 # After `sudo make ...`, the owner of the checkout must still be able to build and to clean.
 GIVE_BACK = [ "$${SUDO_UID:-}" != "$$(stat -c %u Makefile)" ] || [ "$$(id -u)" != 0 ] || \
-    chown -hR --reference=Makefile $(wildcard build)
+    chown -hR --reference=Makefile build
 PYTEST = /usr/bin/python3 -m pytest -q -rfEs -p no:cacheprovider
 
 .PHONY: all
@@ -293,15 +293,20 @@ toml-build: $(BUILD)/tests/toml-reprint
 $(BUILD)/tests/toml-reprint: $(call objects,tests/cluster/toml_reprint.c $(wildcard definition/toml_*.c)) $(BASE)
 	$(call link)
 
-.PHONY: test tests-build
-tests-build: build faults-build $(UNITS) $(addprefix $(BUILD)/tests/corpus-,$(CORPORA)) $(BUILD)/tests/play-scenarios \
-             $(BUILD)/tests/sim/sim $(BUILD)/tests/log-lives $(BUILD)/tests/bench/groupmgr chaos-build floods-build python-build \
-             toml-build
+.PHONY: test test-all tests-build corpora-build clusters-build objects
+corpora-build: $(addprefix $(BUILD)/tests/corpus-,$(CORPORA))
+clusters-build: build manuals faults-build chaos-build floods-build python-build toml-build
+tests-build: clusters-build corpora-build $(UNITS) $(BUILD)/tests/play-scenarios $(BUILD)/tests/sim/sim \
+             $(BUILD)/tests/log-lives $(BUILD)/tests/bench/groupmgr
+# Every file of the product, for a look at another compiler's warnings.
+objects: $(call objects,$(shell find $(PARTS) cli clusapi definition web -name '*.c'))
+# scripts/test builds what each of its steps needs.
 test:
+	@scripts/deps --test
+	@scripts/test; status=$$?; $(GIVE_BACK); exit $$status
+test-all:
 	@scripts/deps --check --test-all
-	@+$(SUBMAKE) MODE=release build manuals faults-build chaos-build floods-build python-build \
-	    toml-build
-	@scripts/test
+	@scripts/test --all; status=$$?; $(GIVE_BACK); exit $$status
 
 # `make log-lives SEEDS=n [FROM=s]`: random histories of a log on real files.
 .PHONY: log-lives
@@ -392,7 +397,7 @@ fuzz:
 # `make docker-test`: the cluster of docker-compose.yml under faults.
 .PHONY: docker-test
 docker-test:
-	@scripts/docker-test
+	@HOLDFAST_NO_INSTALL=1 scripts/docker-test
 
 # --------------------------------------------------------------- using it
 .PHONY: run install
@@ -523,16 +528,18 @@ portable:
 	@scripts/portable
 
 help:
-	@echo "make            build (installing what is missing first)"
-	@echo "make run        save a guest on one of three fresh nodes, resume it on another"
-	@echo "make test       all tests that need no container engine"
+	@echo "make            build; names what is missing, and installs nothing"
+	@echo "make deps       install with apt what the build lacks; FOR=test-all: what that target lacks"
+	@echo "make run        install what is missing; save a guest on one node, resume it on another"
+	@echo "make test       install what is missing; the everyday tests"
+	@echo "make test-all   also machines, resource types, browser, packages and sanitizers; as root"
 	@echo "make test-types  guests, agents, addresses, disks, containers, with the tests that take long"
 	@echo "make test-security  identities, rights and limits, with the tests that take long"
 	@echo "make test-times     promised times and leases, held to on a quiet machine"
 	@echo "make test-web   the console, REST and metrics, with the tests that take long"
 	@echo "make test-kernel  out-of-memory killer, watchdogs, frozen disks, on Debian's kernel, emulated"
 	@echo "make pictures   take the pictures of docs/console.md anew"
-	@echo "make lint       the linters, on what has changed; a part of make test"
+	@echo "make lint       the linters, on what has changed"
 	@echo "make unit-PART  one part's unit tests: $(PARTS) cli clusapi web"
 	@echo "make sim        SEEDS=200 histories of simulated clusters, FROM=1"
 	@echo "make log-lives  SEEDS=200 histories of a log on real files and a failing disk, FROM=1"
@@ -547,13 +554,14 @@ help:
 	@echo "make bench      commits and reads per second, beside bare libraft and etcd"
 	@echo "make bench-failover  from a fault to running elsewhere; CASE=, RUNS=, PROFILE="
 	@echo "make bench-groupmgr  what decisions cost with 8,000 groups on 64 nodes"
-	@echo "make upgrade    nodes of the last release beside today's"
+	@echo "make upgrade    nodes of an earlier version beside today's"
 	@echo "make bench-sizes  a cluster of 8,192 groups and 65,536 resources: no lease lost, no group Failed"
 	@echo "make bench-processes  1,000 processes on one node: running in 10 s, idle at 3 % of a core"
 	@echo "make bench-floods  thousands of callers that misbehave, SECONDS=60 each: no lease lost"
 	@echo "make bench-ending  how long hundreds of services take to be gone"
 	@echo "make python     write the generated modules of the Python package anew"
 	@echo "make deb        five Debian packages, in build/deb"
+	@echo "make portable   a tarball and .rpm packages for glibc 2.34 and later, in build/portable"
 	@echo "make install    to PREFIX=/usr/local; make uninstall takes it away again"
 	@echo "make clean      remove build/"
 
@@ -673,7 +681,7 @@ $(SIM_NAMES): groupmgr/names.h Makefile
 	    grep -q "$$from," $@.new && sed -i "s/$$from,/$$to,/" $@.new || \
 	        { echo "$<: no $$from to make smaller"; exit 1; }; done
 	@mv $@.new $@
-$(BUILD)/sim/%.o: LAST += -include tests/sim/redirect.h
+$(BUILD)/sim/%.o: LAST += -include tests/sim/redirect.h -O1 -g1
 $(BUILD)/sim/%.o: %.c tests/sim/redirect.h $(BUILD)/flags
 	$(compile)
 $(BUILD)/sim/consensus/guard_commit.o: FIRST += -DTURN_BYTES=400
@@ -752,7 +760,7 @@ chaos-build: $(CHAOS)
 chaos:
 	@scripts/deps --check --test-all
 	@+$(SUBMAKE) MODE=release build faults-build chaos-build
-	@$(if $(filter containers,$(BACKEND)),scripts/docker-engine) scripts/chaos $(if $(SEED),--seed $(SEED)) --minutes $(or $(MINUTES),2) \
+	@$(if $(filter containers,$(BACKEND)),HOLDFAST_NO_INSTALL=1 scripts/docker-engine) scripts/chaos $(if $(SEED),--seed $(SEED)) --minutes $(or $(MINUTES),2) \
 	    $(if $(BACKEND),--backend $(BACKEND)) --nodes $(or $(NODES),3) \
 	    $(if $(PROFILE),--profile $(PROFILE))
 
