@@ -330,15 +330,20 @@ test-types:
 	    -n 2 --dist loadgroup tests/types tests/cluster/test_outcomes.py \
 	    tests/chaos/test_mixed.py
 
-# `make test-times`: the tests of clusters that promise a time or keep a lease, held to that time
-# and to the profile's own lease. One at a time, for a quiet machine.
+# `make test-times`: the tests that promise a time or keep a lease, held to that time and to the
+# profile's own lease. One at a time, for a quiet machine.
+TIMED_UNITS = $(shell grep -l tests/in_time.h tests/*/*.c)
 .PHONY: test-times
 test-times:
 	@scripts/deps --check --test-all
-	@+$(SUBMAKE) MODE=release build faults-build
+	@+$(SUBMAKE) MODE=release clusters-build \
+	    $(sort $(patsubst tests/%/,build/release/tests/unit-%,$(dir $(TIMED_UNITS))))
+	@$(foreach file,$(TIMED_UNITS),HOLDFAST_TEST_LONG=1 \
+	    $(patsubst tests/%/,build/release/tests/unit-%,$(dir $(file))) --jobs 1 \
+	    --filter '$(basename $(notdir $(file)))/*' &&) true
 	@HOLDFAST_TEST_LONG=1 HOLDFAST_TEST_MODE=release $(PYTEST) \
-	    $(patsubst %,tests/cluster/test_%.py,addresses all_killed control copies \
-	    daemon_killed disk_full disk_hangs large_state membership patience restart two_nodes)
+	    $(patsubst %,tests/cluster/test_%.py,addresses all_killed control copies daemon_killed \
+	    definitions disk_full disk_hangs large_state membership patience restart shutdown two_nodes)
 
 # `make test-security`: identities, rights and limits, with the tests that take long. One at a time:
 # some of them measure.

@@ -16,6 +16,7 @@
 #include "base/clock.h"
 #include "base/log.h"
 #include "base/memory.h"
+#include "tests/in_time.h"
 
 static char dir[32];
 static char *path, *old;
@@ -337,7 +338,7 @@ Test(log_writer, nobody_waits_for_what_hangs_and_the_loss_is_told)
     uint64_t began_ms = clock_boot_ms();
     for (unsigned i = 0; i < LINES; i++)
         log_info("test", "line %u is one of many that find no room in the end", i);
-    cr_expect_lt(clock_boot_ms() - began_ms, MS_MAX);
+    cr_expect(in_time(began_ms, MS_MAX));
     /* It answers again. */
     snprintf(command, sizeof command, "cat >%s", path);
     if (fork() == 0) {

@@ -7,6 +7,7 @@
 #include "cli/cli.h"
 #include "net/msgpack.h"
 #include "tests/cli/fake.h"
+#include "tests/in_time.h"
 
 /* A number among the parameters of a request that the fake saw. */
 static uint64_t seen_uint(const struct fake *f, const char *method, unsigned position,
@@ -78,7 +79,7 @@ Test(call, nobody_there_is_status_3_at_once)
     struct run r = RUN(NULL, "group", "offline", "g");
 
     cr_expect_eq(r.status, CLI_NO_CLUSTER);
-    cr_expect_lt(clock_boot_ms() - begun_ms, 20000, "not the 30 s of a call");
+    cr_expect(in_time(begun_ms, 20000), "not the 30 s of a call");
     cr_expect(strstr(r.err, "no cluster reached: "), "%s", r.err);
     cr_expect(strstr(r.err, "/nonexistent/api.sock"), "%s", r.err);
     cr_expect(strstr(r.err, "1722 RPC_S_SERVER_UNAVAILABLE"), "%s", r.err);

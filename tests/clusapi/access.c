@@ -4,6 +4,7 @@
 #include "base/clock.h"
 #include "base/error.h"
 #include "tests/clusapi/fake.h"
+#include "tests/in_time.h"
 
 #include <ClusAPI.h>
 
@@ -89,7 +90,7 @@ Test(access, a_caller_that_loses_its_access_is_told_at_once)
     uint64_t began_ms = clock_boot_ms();
     cr_expect_eq(GetClusterGroupState(group, NULL, NULL), ClusterGroupStateUnknown);
     cr_expect_eq(GetLastError(), ERROR_ACCESS_DENIED);
-    cr_expect_lt(clock_boot_ms() - began_ms, 10000, "no other node is tried for 30 s");
+    cr_expect(in_time(began_ms, 10000), "no other node is tried for 30 s");
     CloseClusterGroup(group);
     CloseCluster(cluster);
     scene_close(&s);

@@ -9,6 +9,7 @@
 #include "base/error.h"
 #include "clusapi/session.h"
 #include "tests/clusapi/fake.h"
+#include "tests/in_time.h"
 
 #include <ClusAPI.h>
 
@@ -272,7 +273,7 @@ Test(session, a_node_that_takes_calls_and_never_answers_is_not_waited_for)
     snprintf(given.items[1].host, sizeof given.items[1].host, "%s", w.place.n2);
     uint64_t begun_ms = clock_boot_ms();
     cr_assert_eq(session_open(&given, &s), 0);
-    cr_expect_lt(clock_boot_ms() - begun_ms, 4900u, "one second, not the five of a later round");
+    cr_expect(in_time(begun_ms, 4900u), "one second, not the five of a later round");
     session_release(s);
     close(frozen);
     world_close(&w);

@@ -47,11 +47,9 @@ IO_PENDING = 997
 RETRIED = (70, 21, 1236, 1460, 5072, 5073, 5925)  # Not for good: ask again, or another node.
 
 
-def bound(promised, faulty=math.inf):
-    """The limit for a measured time. Only a quiet machine is held to the `promised` one. Beside
-    other tests the limit is `faulty`, which the fault that is looked for exceeds and load does not.
-    """
-    return (promised if QUIET else faulty) * SLOW
+def bound(promised):
+    """The limit for a measured time. Only a quiet machine (`make test-times`) is held to it."""
+    return promised * SLOW if QUIET else math.inf
 
 
 def copy_in_use(folder, to, *leave_out):

@@ -80,7 +80,7 @@ def test_one_that_is_gone_is_passed_over_quickly_and_named():
         began = time.monotonic()
         done = command(gone, "cluster", "status")
         assert done.returncode == 3 and gone in done.stderr, done
-        assert time.monotonic() - began < bound(15, 25), "not the 30 s that an answer may take"
+        assert time.monotonic() - began < bound(15), "not the 30 s that an answer may take"
 
 
 @pytest.fixture

@@ -72,7 +72,7 @@ def test_services_end_with_the_last_process_of_holdfast(tmp_path):
         wait_for(lambda: beats(journal)[-1][1] != owner)
         last_ms = (max(t for t, n, _ in beats(journal) if n == owner) - killed_ns) / 1e6
         print(f"all gone after {gone_ms:.0f} ms, last beat after {last_ms:.0f} ms")
-        assert last_ms < bound(100, 1000)
+        assert last_ms < bound(100)
         assert not strays(beats(journal), owner)
         client = survivor(c, owner)
         client.wait_group("g", "Online")

@@ -133,7 +133,7 @@ def test_a_handler_that_hangs_is_given_up_before_the_client_gives_up(cluster, tm
     r = gated(cluster, tmp_path)
     began = time.monotonic()
     assert r.refusal("n2", 1, client=9, seq=1).code == 5910
-    assert time.monotonic() - began < bound(5, 20)
+    assert time.monotonic() - began < bound(5)
     (tmp_path / "gate").touch()
     assert r.refusal("n3", 1, client=9, seq=1).code == 5910
     assert r.control("n3", 1)["data"] == b"2\n"

@@ -9,7 +9,7 @@ import tomllib
 import pytest
 
 from definitions import Site
-from harness import BIN, ROOMY_LEASE_MS, TOP, Client, Cluster, Refused, wait_for
+from harness import BIN, ROOMY_LEASE_MS, TOP, Client, Cluster, Refused, bound, wait_for
 
 AGENT = """#!/bin/sh
 [ "$1" = meta-data ] && cat <<'END'
@@ -568,7 +568,7 @@ def test_a_long_rehearsal_holds_no_loop(new_site):
         steps = [{"method": "node.down", "name": "n1"}] + [step] * 1023
         assert {reply["code"] for reply in client.ask("whatif.run", steps=steps)["replies"]} == {0}
         loops = [node["loop"] for node in client.ask("node.list") if node["loop"]]
-        assert loops[0]["longest"]["cpu_ms"] < 300
+        assert loops[0]["longest"]["cpu_ms"] < bound(300)
         client.close()
 
 

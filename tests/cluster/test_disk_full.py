@@ -264,7 +264,7 @@ def test_what_is_asked_of_a_node_with_a_full_disk_ends(cluster):
             wait_for(lambda: folder in why_unread(v), 60)
             began = time.monotonic()
             assert folder in why_unread(v)
-            assert time.monotonic() - began < bound(5, 20)
+            assert time.monotonic() - began < bound(5)
         cluster.disk([victim], "ok")
         wait_for(lambda: states(cluster, other)[victim] == "Up", 90)
         wait_for(lambda: not is_behind(cluster, other, victim), 90)
@@ -281,7 +281,7 @@ def until_refused(caller, count=4000):
                                  properties={"Description": f"{i} {TEXT}"}) == 0
         except Refused as e:
             assert e.code == ERROR_DISK_FULL, e
-            assert time.monotonic() - began < bound(5, 20)
+            assert time.monotonic() - began < bound(5)
             return str(e)
     raise AssertionError("the log takes whatever is written")
 

@@ -10,7 +10,7 @@ from harness import BIN, IO_PENDING, MODE, Client, Cluster, wait_for
 from test_lease import beats, make_beating, strays
 from test_membership import prepare, start
 
-LEASE_MS = 20000  # Nobody wants to wait for it.
+LEASE_MS = 60000  # Longer than wait_for() waits: a takeover that needs its end fails the test.
 
 
 def move(client, journal, node):
@@ -36,7 +36,6 @@ def give_up(c, owner, journal):
     assert not strays(seen, owner)
     gap_ms = (seen[first][0] - seen[first - 1][0]) / 1e6
     print(f"gap {gap_ms:.0f} ms of a lease of {LEASE_MS} ms")
-    assert gap_ms < LEASE_MS / 2
     wait_for(lambda: "nothing of incarnation" in (c.dir / owner / "log").read_text())
     for other in others:
         node = c.json(other, "node", "show", owner)

@@ -69,7 +69,7 @@ def test_the_loop_goes_on_while_a_large_state_is_written_and_read():
         print(json.dumps(gaps))
         # The work is 15 ms, and 300 ms if the loop writes the state. Beside other tests, a loop
         # also waits for a processor.
-        assert max(g["cpu_ms"] for g in gaps.values()) < GAP_MS_MAX / 2, gaps
+        assert not QUIET or max(g["cpu_ms"] for g in gaps.values()) < GAP_MS_MAX / 2, gaps
         assert not QUIET or max(g["ms"] for g in gaps.values()) < GAP_MS_MAX, gaps
         assert not c.lost_leases()
         # Making a large digest takes longer than a position lasts. Pulses leave `objects` alone,

@@ -18,8 +18,8 @@ from faults.processes import is_alive  # noqa: E402
 
 ROUNDS = int(os.environ.get("HOLDFAST_TEST_ROUNDS", "1"))
 SERVICE_S = 0.5
-READ_S = bound(5 + 0.5, 20)  # The command's own start counts, too. Calls time out after 30 s.
-STOP_S = bound(3 + SERVICE_S, 10)  # node/stop.c gives up its longest waits after 10 and 15 s.
+READ_S = bound(5 + 0.5)  # The command's own start counts, too. Calls time out after 30 s.
+STOP_S = bound(3 + SERVICE_S)  # node/stop.c gives up its longest waits after 10 and 15 s.
 NODES = ["n1", "n2", "n3", "n4"]
 
 

@@ -8,7 +8,7 @@ import subprocess
 import threading
 import time
 
-from harness import BIN, ROOMY_LEASE_MS, SLOW, TOP, Cluster, wait_for
+from harness import BIN, ROOMY_LEASE_MS, SLOW, TOP, Cluster, bound, wait_for
 
 STOPS_IN_S = 4  # Longer than a lease.
 
@@ -113,7 +113,7 @@ def test_a_group_that_can_go_nowhere_does_not_hold_up_its_node():
         c.cli("n1", "group", "online", "lic", "--wait")
         began = time.monotonic()
         c.script("stop", "n3")
-        assert time.monotonic() - began < 15 * SLOW
+        assert time.monotonic() - began < bound(15)
 
 
 def test_systemd_is_asked_for_the_time():

@@ -1,6 +1,5 @@
 """What systemd does with the daemon when not all is well."""
 import pathlib
-import time
 from collections.abc import Iterator
 
 import pytest
@@ -23,9 +22,7 @@ def machines(package: pathlib.Path) -> Iterator[list[Machine]]:
 
 def test_the_first_of_three_is_started_at_once(machines: list[Machine]) -> None:
     n1, *others = machines
-    begun = time.monotonic()
-    n1.run("systemctl", "start", "holdfastd")
-    assert time.monotonic() - begun < 30  # It would wait for the others for ever.
+    n1.run("systemctl", "start", "holdfastd")  # It fails if it waits for the others.
     assert unit(n1, "StatusText")["StatusText"].startswith("no quorum")
     n1.run("holdfast", "node", "list", "--stale")  # It answers.
     at_once(others, lambda machine: machine.run("systemctl", "start", "holdfastd"))

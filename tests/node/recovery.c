@@ -14,6 +14,7 @@
 #include "base/error.h"
 #include "node/data_dir.h"
 #include "node/small_file.h"
+#include "tests/in_time.h"
 
 static char dir[40];
 static struct data_dir *folder;
@@ -82,7 +83,7 @@ Test(recovery, nothing_is_done_that_nobody_confirmed)
     uint64_t began_ms = clock_boot_ms();
     struct recovery r = start(100000);
 
-    cr_assert_lt(clock_boot_ms() - began_ms, 50000, "nothing is waited for");
+    cr_assert(in_time(began_ms, 50000), "nothing is waited for");
     cr_assert_not(r.pending);
     cr_assert_eq(r.epoch, 1);
     cr_assert_eq(small_file_write(dir, "recover.new", "epoch 2 highest 5\n"), 0);

@@ -12,6 +12,7 @@
 #include "base/error.h"
 #include "base/memory.h"
 #include "base/secret.h"
+#include "tests/in_time.h"
 
 struct call {
     uv_loop_t loop;
@@ -141,7 +142,7 @@ Test(fence_agent, one_that_hangs_is_killed_in_time)
     uv_run(&c.loop, UV_RUN_DEFAULT);
     cr_assert_eq(c.done, 1);
     cr_assert_eq(c.outcome, FENCE_TIMEOUT);
-    cr_assert_lt(clock_boot_ms() - begun, 10000);
+    cr_assert(in_time(begun, 10000));
     call_teardown(&c);
 }
 

@@ -15,6 +15,7 @@
 #include "base/clock.h"
 #include "base/error.h"
 #include "base/reset_mark.h"
+#include "tests/in_time.h"
 
 enum { SHORT_MS = 5000 };
 
@@ -114,7 +115,7 @@ Test(mark_writer, nobody_waits_while_the_disk_hangs_and_the_last_word_counts)
         cr_expect_eq(mark_writer_put(writer, true), ERROR_IO_PENDING);
         cr_expect_eq(mark_writer_put(writer, false), ERROR_IO_PENDING);
     }
-    cr_expect_lt(clock_boot_ms() - began_ms, SHORT_MS);
+    cr_expect(in_time(began_ms, SHORT_MS));
     kill(pid, SIGCONT);
     put(true);
     cr_expect(reset_mark_is_set(dir));

@@ -9,7 +9,7 @@ import time
 import pytest
 
 from keyed import (Keyed, Tls, call_without_retry, client_of, lives, long, nodes_on, wait_for_tls)
-from harness import SLOW, Broken, Refused, in_thread, wait_for, wait_for_log
+from harness import Broken, Refused, bound, in_thread, wait_for, wait_for_log
 
 
 def other_than(cluster, *names):
@@ -90,7 +90,7 @@ def test_a_node_that_is_down_is_refused_within_a_second_of_its_eviction():
         c.cli(live[0], "node", "evict", gone, "--force")
         began = time.monotonic()
         wait_for(lambda: all(c.refuses(n, gone) for n in live))
-        assert time.monotonic() - began < 1 * SLOW
+        assert time.monotonic() - began < bound(1)
         c.script("start", gone, "--no-wait")
         c.wait_for_end(gone, "this node was evicted")
 

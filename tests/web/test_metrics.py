@@ -10,7 +10,7 @@ import re
 import pytest
 
 from console import Web, WebCluster
-from harness import TOP, Client, wait_for
+from harness import TOP, Client, bound, wait_for
 from scrapes import RULES, Scrape, assert_firing, promtool
 
 PATIENT_MS = 60000
@@ -113,8 +113,8 @@ def test_margins_lie_within_the_lease_and_their_buckets_add_up(seen):
     assert buckets["60"] == buckets["+Inf"] == count > buckets["0.25"]
     assert s.value("holdfast_lease_margin_seconds_sum") / 60 == pytest.approx(
         s.value("holdfast_lease_margin_ratio_sum"), rel=0.001)
-    bound = re.search('le="(.*?)"', RULES.read_text())[1]
-    assert bound in s.by("holdfast_lease_margin_ratio_bucket", "le")
+    bucket = re.search('le="(.*?)"', RULES.read_text())[1]
+    assert bucket in s.by("holdfast_lease_margin_ratio_bucket", "le")
 
 
 def test_a_degraded_cluster_raises_the_alerts_of_its_node_and_its_group(seen, tmp_path):
@@ -210,4 +210,4 @@ def test_all_groups_that_a_cluster_may_have_cost_little_time_and_memory():
         loop = client.ask("node.get", name="n1")["loop"]["longest"]
         print(f"{len(s.text) >> 20} MiB a scrape, {web.peak_mb():.0f} MB at most; {loop}")
         assert web.peak_mb() < 100
-        assert loop["work"] != "node.metrics" or loop["cpu_ms"] < 50
+        assert loop["work"] != "node.metrics" or loop["cpu_ms"] < bound(50)
