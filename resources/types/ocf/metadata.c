@@ -9,6 +9,7 @@
 #include "base/bytes.h"
 #include "base/text.h"
 #include "resources/types/describe.h"
+#include "resources/types/xml_line.h"
 
 enum { DESCRIPTION_BYTES_MAX = 200, DEFAULT_BYTES_MAX = 1024 };
 
@@ -220,8 +221,8 @@ const char *metadata_parse(const char *xml, size_t len, struct arena *a, struct 
     XML_SetCharacterDataHandler(parser, on_text);
     if (XML_Parse(parser, xml, (int)len, XML_TRUE) != XML_STATUS_OK)
         wrong =
-            arena_printf(a, "is no XML: %s in line %lu", XML_ErrorString(XML_GetErrorCode(parser)),
-                         XML_GetCurrentLineNumber(parser));
+            arena_printf(a, "is no XML: %s in line %llu", XML_ErrorString(XML_GetErrorCode(parser)),
+                         xml_line(parser));
     else if (!r.is_agent)
         wrong = "has no element resource-agent";
     else if (r.too_many)
