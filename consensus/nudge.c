@@ -7,6 +7,7 @@
 
 #include "base/memory.h"
 #include "consensus/guard.h"
+#include "net/timer.h"
 
 enum {
     NUDGE_MS = 2,      /* Delay: under load, new entries tell the commit index sooner. */
@@ -26,7 +27,7 @@ struct told {
 struct nudge {
     struct raft *raft;
     struct guard *guard;
-    uv_timer_t timer;
+    struct timer timer;
     struct told peers[PEERS_MAX];
     unsigned peer_count;
     raft_index commit; /* Commit index in the last turn of the loop. */
@@ -103,16 +104,16 @@ static bool tell(struct nudge *n, struct told *t)
     return true;
 }
 
-static void on_timer(uv_timer_t *timer)
+static void on_timer(void *data)
 {
-    struct nudge *n = timer->data;
+    struct nudge *n = data;
     bool all = true;
 
     if (raft_state(n->raft) == RAFT_LEADER)
         for (unsigned i = 0; i < n->peer_count; i++)
             all = tell(n, &n->peers[i]) && all;
     if (!all && ++n->attempts < ATTEMPTS_MAX)
-        uv_timer_start(timer, on_timer, NUDGE_MS, 0);
+        timer_start(&n->timer, on_timer, NUDGE_MS, 0);
 }
 
 void nudge_on_turn(struct nudge *n)
@@ -123,8 +124,8 @@ void nudge_on_turn(struct nudge *n)
         return;
     n->commit = commit;
     n->attempts = 0;
-    if (raft_state(n->raft) == RAFT_LEADER && !uv_is_active((uv_handle_t *)&n->timer))
-        uv_timer_start(&n->timer, on_timer, NUDGE_MS, 0);
+    if (raft_state(n->raft) == RAFT_LEADER && !timer_is_pending(&n->timer))
+        timer_start(&n->timer, on_timer, NUDGE_MS, 0);
 }
 
 struct nudge *nudge_open(uv_loop_t *loop, struct raft *raft, struct guard *guard)
@@ -133,8 +134,7 @@ struct nudge *nudge_open(uv_loop_t *loop, struct raft *raft, struct guard *guard
 
     n->raft = raft;
     n->guard = guard;
-    uv_timer_init(loop, &n->timer);
-    n->timer.data = n;
+    timer_init(&n->timer, loop, n);
     guard_on_send(guard, on_sent, n);
     return n;
 }
@@ -157,5 +157,5 @@ void nudge_close(struct nudge *n, void (*closed)(void *data), void *data)
     guard_on_send(n->guard, NULL, NULL);
     n->closed = closed;
     n->closed_data = data;
-    uv_close((uv_handle_t *)&n->timer, timer_closed);
+    uv_close((uv_handle_t *)&n->timer.handle, timer_closed);
 }

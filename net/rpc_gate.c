@@ -289,9 +289,8 @@ struct rpc_gate *rpc_gate_open(const struct rpc_gate_config *config)
 
     g->config = *config;
     gate_turn_init(g);
-    uv_timer_init(config->loop, &g->sweep);
-    uv_unref((uv_handle_t *)&g->sweep);
-    g->sweep.data = g;
+    timer_init(&g->sweep, config->loop, g);
+    uv_unref((uv_handle_t *)&g->sweep.handle);
     g->handles_open = 4;
     return g;
 }
@@ -318,5 +317,5 @@ void rpc_gate_close(struct rpc_gate *g)
     uv_close((uv_handle_t *)&g->idle, on_handle_closed);
     uv_close((uv_handle_t *)&g->check, on_handle_closed);
     uv_close((uv_handle_t *)&g->pause, on_handle_closed);
-    uv_close((uv_handle_t *)&g->sweep, on_handle_closed);
+    uv_close((uv_handle_t *)&g->sweep.handle, on_handle_closed);
 }

@@ -247,17 +247,17 @@ static void gate_note_relief(struct rpc_gate *g)
         g->config.relieved(g->config.data);
 }
 
-static void on_sweep(uv_timer_t *timer)
+static void on_sweep(void *data)
 {
-    struct rpc_gate *g = timer->data;
-    unsigned ms = (unsigned)uv_timer_get_repeat(timer);
+    struct rpc_gate *g = data;
+    unsigned ms = (unsigned)uv_timer_get_repeat(&g->sweep.handle);
 
     for (unsigned i = 0; i < LANE_COUNT; i++)
         for (struct rpc_share *s = g->lanes[i].shares; s != NULL; s = s->hh.next)
             for (struct rpc_conn *c = s->conns; c != NULL; c = c->seat.next)
                 conn_age(c, ms);
     if (gate_conn_count(g) == 0 && g->ended_lately == 0)
-        uv_timer_stop(timer);
+        timer_stop(&g->sweep);
     gate_note_relief(g);
 }
 
@@ -267,10 +267,10 @@ void gate_sweep_start(struct rpc_gate *g)
     const unsigned limits_ms[] = {l->message_ms, l->stranger_ms, l->unread_ms, l->idle_ms};
     unsigned ms = SWEEP_MS_MAX;
 
-    if (uv_is_active((uv_handle_t *)&g->sweep))
+    if (timer_is_pending(&g->sweep))
         return;
     for (size_t i = 0; i < sizeof limits_ms / sizeof limits_ms[0]; i++)
         if (limits_ms[i] / 4 < ms)
             ms = limits_ms[i] / 4 + 1;
-    uv_timer_start(&g->sweep, on_sweep, ms, ms);
+    timer_start(&g->sweep, on_sweep, ms, ms);
 }

@@ -193,9 +193,9 @@ static void send_reports(struct executor *x)
     x->queued = 0;
 }
 
-static void on_later(uv_timer_t *timer)
+static void on_later(void *data)
 {
-    struct executor *x = timer->data;
+    struct executor *x = data;
 
     if (executor_has_looks(x))
         executor_go_on_looking(x);
@@ -203,7 +203,7 @@ static void on_later(uv_timer_t *timer)
 }
 
 /* A timer of 1 ms runs in the next turn of the loop. A timer of 0 ms would not do: if another timer
- * starts it, libuv before 1.45 runs it in the same turn. */
+ * starts it, libuv before 1.48 runs it in the same turn. */
 enum { NEXT_TURN_MS = 1 };
 
 /* Send reports and go on with looks at the end of this turn of the loop. The monitor reports each
@@ -211,13 +211,14 @@ enum { NEXT_TURN_MS = 1 };
  * these reports costs the nodes little more than a command with a single report. */
 void executor_act_later(struct executor *x)
 {
-    if (x->closing || uv_is_active((uv_handle_t *)&x->later))
+    if (x->closing || timer_is_pending(&x->later))
         return;
     if (executor_has_looks(x)) {
-        uv_update_time(x->later.loop); /* After a long command the timer would be due already. */
-        uv_timer_start(&x->later, on_later, NEXT_TURN_MS, 0);
+        /* After a long command the timer would be due already. */
+        uv_update_time(x->later.handle.loop);
+        timer_start(&x->later, on_later, NEXT_TURN_MS, 0);
     } else if (x->queued > 0) {
-        uv_timer_start(&x->later, on_later, 0, 0);
+        timer_start(&x->later, on_later, 0, 0);
     }
 }
 
@@ -655,8 +656,7 @@ struct executor *executor_new(uv_loop_t *loop, struct replica *replica, struct r
 {
     struct executor *x = xcalloc(1, sizeof *x);
 
-    uv_timer_init(loop, &x->later);
-    x->later.data = x;
+    timer_init(&x->later, loop, x);
     x->replica = replica;
     x->relay = relay;
     x->self = self;
@@ -666,7 +666,7 @@ struct executor *executor_new(uv_loop_t *loop, struct replica *replica, struct r
 void executor_close(struct executor *x)
 {
     x->closing = true;
-    uv_close((uv_handle_t *)&x->later, NULL);
+    uv_close((uv_handle_t *)&x->later.handle, NULL);
 }
 
 void executor_free(struct executor *x)

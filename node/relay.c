@@ -8,9 +8,9 @@
 #include "base/memory.h"
 #include "node/relay_private.h"
 
-static void on_retry(uv_timer_t *timer)
+static void on_retry(void *data)
 {
-    struct relay *relay = timer->data;
+    struct relay *relay = data;
     uint64_t now = clock_boot_ms();
 
     changes_expire(relay, now);
@@ -18,13 +18,13 @@ static void on_retry(uv_timer_t *timer)
     changes_send_waiting(relay);
     reads_start_barrier(relay);
     if (relay->changes == NULL && !reads_waiting(relay))
-        uv_timer_stop(timer);
+        timer_stop(&relay->retry);
 }
 
 void relay_schedule_retry(struct relay *relay)
 {
-    if (!relay->closing && !uv_is_active((uv_handle_t *)&relay->retry))
-        uv_timer_start(&relay->retry, on_retry, RELAY_RETRY_MS, RELAY_RETRY_MS);
+    if (!relay->closing && !timer_is_pending(&relay->retry))
+        timer_start(&relay->retry, on_retry, RELAY_RETRY_MS, RELAY_RETRY_MS);
 }
 
 uint64_t relay_clock_ms(struct relay *relay)
@@ -42,8 +42,7 @@ struct relay *relay_open(uv_loop_t *loop, uint32_t self)
     relay->waiting.tail = &relay->waiting.first;
     relay->in_flight.tail = &relay->in_flight.first;
     relay->catching.tail = &relay->catching.first;
-    uv_timer_init(loop, &relay->retry);
-    relay->retry.data = relay;
+    timer_init(&relay->retry, loop, relay);
     return relay;
 }
 
@@ -74,7 +73,7 @@ void relay_close(struct relay *relay)
 {
     assert(!relay->closing);
     relay->closing = true;
-    uv_close((uv_handle_t *)&relay->retry, NULL);
+    uv_close((uv_handle_t *)&relay->retry.handle, NULL);
     changes_abort(relay, ERROR_CLUSTER_NODE_SHUTTING_DOWN);
     reads_abort(relay, ERROR_CLUSTER_NODE_SHUTTING_DOWN);
 }

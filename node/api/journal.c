@@ -9,6 +9,7 @@
 #include "base/digest.h"
 #include "base/log.h"
 #include "base/memory.h"
+#include "net/timer.h"
 
 enum {
     TOPICS_MAX = 256, /* Of one kind. */
@@ -40,7 +41,7 @@ struct section {
 };
 
 struct journal {
-    uv_timer_t timer; /* Runs while a count waits. */
+    struct timer timer; /* Runs while a count waits. */
     bool closed;
     struct section sections[JOURNAL_KIND_END];
 };
@@ -94,7 +95,7 @@ static void write_count(enum journal_kind kind, struct topic *t, uint64_t now_ms
 static bool write_counts(struct journal *j, enum journal_kind kind, bool all)
 {
     struct section *s = &j->sections[kind];
-    uint64_t now_ms = uv_now(j->timer.loop);
+    uint64_t now_ms = uv_now(j->timer.handle.loop);
     bool waits = false;
 
     for (struct topic *t = s->topics; t < s->topics + TOPICS_MAX; t++) {
@@ -107,14 +108,15 @@ static bool write_counts(struct journal *j, enum journal_kind kind, bool all)
     return waits || s->others.count > 0;
 }
 
-static void on_timer(uv_timer_t *timer)
+static void on_timer(void *data)
 {
+    struct journal *j = data;
     bool waits = false;
 
     for (enum journal_kind kind = 0; kind < JOURNAL_KIND_END; kind++)
-        waits = write_counts(timer->data, kind, false) || waits;
+        waits = write_counts(j, kind, false) || waits;
     if (!waits)
-        uv_timer_stop(timer);
+        timer_stop(&j->timer);
 }
 
 /* ---------------------------------------------------------------------- topics */
@@ -182,7 +184,7 @@ void journal_note(struct journal *j, const struct journal_entry *e)
 {
     char who[WHO_BYTES], from[FROM_BYTES], what[WHAT_BYTES], outcome[OUTCOME_BYTES];
     char text[TOPIC_BYTES];
-    uint64_t now_ms = uv_now(j->timer.loop);
+    uint64_t now_ms = uv_now(j->timer.handle.loop);
 
     if (j->closed)
         return;
@@ -202,8 +204,8 @@ void journal_note(struct journal *j, const struct journal_entry *e)
     }
     t->count++;
     t->last_ms = now_ms;
-    if (!uv_is_active((uv_handle_t *)&j->timer))
-        uv_timer_start(&j->timer, on_timer, JOURNAL_COUNT_FIRST_MS, JOURNAL_COUNT_FIRST_MS);
+    if (!timer_is_pending(&j->timer))
+        timer_start(&j->timer, on_timer, JOURNAL_COUNT_FIRST_MS, JOURNAL_COUNT_FIRST_MS);
 }
 
 /* ------------------------------------------------------------------------ life */
@@ -212,8 +214,7 @@ struct journal *journal_open(uv_loop_t *loop)
 {
     struct journal *j = xcalloc(1, sizeof *j);
 
-    uv_timer_init(loop, &j->timer);
-    j->timer.data = j;
+    timer_init(&j->timer, loop, j);
     for (struct section *s = j->sections; s < j->sections + JOURNAL_KIND_END; s++) {
         s->lines_left = JOURNAL_LINES_AT_ONCE;
         s->refilled_ms = uv_now(loop);
@@ -227,7 +228,7 @@ void journal_close(struct journal *j)
     for (enum journal_kind kind = 0; kind < JOURNAL_KIND_END; kind++)
         (void)write_counts(j, kind, true);
     j->closed = true;
-    uv_close((uv_handle_t *)&j->timer, NULL);
+    uv_close((uv_handle_t *)&j->timer.handle, NULL);
 }
 
 void journal_free(struct journal *j)

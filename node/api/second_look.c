@@ -47,7 +47,7 @@ static struct held *take_waiting(struct second_look *s)
     return first;
 }
 
-static void on_pause_over(uv_timer_t *timer);
+static void on_pause_over(void *data);
 
 static void on_caught_up(uint32_t code, void *data)
 {
@@ -58,14 +58,14 @@ static void on_caught_up(uint32_t code, void *data)
     pass_on(s->passing);
     s->passing = NULL;
     if (!a->closing)
-        uv_timer_start(&s->pause, on_pause_over, PAUSE_MS, 0);
+        timer_start(&s->pause, on_pause_over, PAUSE_MS, 0);
 }
 
 static void begin_look(struct api *a)
 {
     struct second_look *s = &a->second_look;
 
-    if (s->waiting == NULL || s->passing != NULL || uv_is_active((uv_handle_t *)&s->pause))
+    if (s->waiting == NULL || s->passing != NULL || timer_is_pending(&s->pause))
         return;
     s->passing = take_waiting(s);
     if (relay_has_caught_up(a->config.relay))
@@ -74,9 +74,9 @@ static void begin_look(struct api *a)
         relay_read(a->config.relay, LOOK_MS, on_caught_up, a);
 }
 
-static void on_pause_over(uv_timer_t *timer)
+static void on_pause_over(void *data)
 {
-    begin_look(timer->data);
+    begin_look(data);
 }
 
 bool second_look_take(const struct request *r)
@@ -100,12 +100,11 @@ void second_look_open(struct api *a)
     struct second_look *s = &a->second_look;
 
     s->tail = &s->waiting;
-    uv_timer_init(a->config.loop, &s->pause);
-    s->pause.data = a;
+    timer_init(&s->pause, a->config.loop, a);
 }
 
 void second_look_close(struct api *a)
 {
     pass_on(take_waiting(&a->second_look));
-    uv_close((uv_handle_t *)&a->second_look.pause, NULL);
+    uv_close((uv_handle_t *)&a->second_look.pause.handle, NULL);
 }

@@ -11,12 +11,14 @@
 #include <stddef.h>
 #include <uv.h>
 
+#include "net/timer.h"
+
 struct api;
 struct held;
 struct request;
 
 struct second_look {
-    uv_timer_t pause;             /* Runs after each look. */
+    struct timer pause;           /* Runs after each look. */
     struct held *waiting, **tail; /* For the next look, oldest first. */
     struct held *passing;         /* For the look under way. */
     size_t waiting_bytes;

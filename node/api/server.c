@@ -198,8 +198,7 @@ uint32_t api_open(const struct api_config *config, struct api **ret, char **ret_
     a->seen.complete_ms = clock_boot_ms();
     second_look_open(a);
     a->risk = risk_open(a);
-    uv_timer_init(config->loop, &a->dismiss_timer);
-    a->dismiss_timer.data = a;
+    timer_init(&a->dismiss_timer, config->loop, a);
     *ret = a;
     return 0;
 
@@ -219,7 +218,7 @@ void api_close(struct api *a)
     lists_close(a);
     second_look_close(a);
     risk_close(a->risk);
-    uv_close((uv_handle_t *)&a->dismiss_timer, NULL);
+    uv_close((uv_handle_t *)&a->dismiss_timer.handle, NULL);
     journal_close(a->journal);
     rpc_server_close(a->unix_server);
     rpc_server_close(a->tcp_server);

@@ -18,9 +18,9 @@ enum { OVERDUE_MS = 500, TIMEOUT_S_MAX = 60 };
 /* Arm the watchdog, because the lease is over and something still runs. It stays armed only until
  * everything has ended: if it were always armed, a fault of the monitor alone would reset the
  * machine. */
-static void on_overdue(uv_timer_t *timer)
+static void on_overdue(void *data)
 {
-    struct self_fencing *v = timer->data;
+    struct self_fencing *v = data;
 
     log_error("fence", "the lease is over and something runs that cannot be ended: this node "
                        "ends itself");
@@ -214,13 +214,13 @@ uint32_t self_fencing_admit(struct self_fencing *v, uint32_t budget_ms, char *me
 
 bool self_fencing_is_trying(const struct self_fencing *v)
 {
-    return uv_is_active((const uv_handle_t *)&v->trial);
+    return timer_is_pending(&v->trial);
 }
 
 /* The node was not reset: feed the watchdog again if something needs it, else close it. */
-static void on_trial_over(uv_timer_t *timer)
+static void on_trial_over(void *data)
 {
-    struct self_fencing *v = timer->data;
+    struct self_fencing *v = data;
     struct self_fencing_facts facts = v->facts;
 
     log_error("fence", "the test of the watchdog %s failed: it has not reset this node within %u s",
@@ -267,7 +267,7 @@ uint32_t self_fencing_try(struct self_fencing *v, unsigned *ret_timeout_s, uint3
     uv_timer_stop(&v->feed);
     *ret_timeout_s = v->watchdog.timeout_s;
     *ret_lasts_ms = 2000 * v->watchdog.timeout_s + SELF_FENCING_TRIAL_MS;
-    uv_timer_start(&v->trial, on_trial_over, *ret_lasts_ms, 0);
+    timer_start(&v->trial, on_trial_over, *ret_lasts_ms, 0);
     log_warn("fence",
              "testing the watchdog %s: it is no longer fed, and should reset this node in %u s",
              v->watchdog.device, *ret_timeout_s);
@@ -307,10 +307,10 @@ void self_fencing_update(struct self_fencing *v, const struct self_fencing_facts
 
     v->facts = *facts;
     if (facts->overdue && !armed && v->watchdog.how != SELF_FENCE_NONE &&
-        !uv_is_active((uv_handle_t *)&v->overdue))
-        uv_timer_start(&v->overdue, on_overdue, OVERDUE_MS, 0);
+        !timer_is_pending(&v->overdue))
+        timer_start(&v->overdue, on_overdue, OVERDUE_MS, 0);
     if (!facts->overdue)
-        uv_timer_stop(&v->overdue);
+        timer_stop(&v->overdue);
     if (self_fencing_is_trying(v))
         return; /* on_trial_over() calls this again. */
     if (!facts->overdue && armed)
@@ -331,20 +331,18 @@ void self_fencing_init(struct self_fencing *v, uv_loop_t *loop, const struct wat
 {
     *v = (struct self_fencing){
         .watchdog = *watchdog, .lease = lease, .marks = marks, .broken = broken, .data = data};
-    uv_timer_init(loop, &v->overdue);
-    v->overdue.data = v;
+    timer_init(&v->overdue, loop, v);
     uv_timer_init(loop, &v->feed);
     v->feed.data = v;
-    uv_timer_init(loop, &v->trial);
-    v->trial.data = v;
+    timer_init(&v->trial, loop, v);
 }
 
 void self_fencing_close(struct self_fencing *v)
 {
     assert(!v->facts.guarded);
-    uv_close((uv_handle_t *)&v->overdue, NULL);
+    uv_close((uv_handle_t *)&v->overdue.handle, NULL);
     uv_close((uv_handle_t *)&v->feed, NULL);
-    uv_close((uv_handle_t *)&v->trial, NULL);
+    uv_close((uv_handle_t *)&v->trial.handle, NULL);
     watchdog_disarm(&v->watchdog);
     unmark(v);
 }

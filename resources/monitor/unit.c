@@ -80,8 +80,8 @@ static void unit_start(struct unit *u, struct life *life);
 static void stop_timers(struct unit *u)
 {
     uv_timer_stop(&u->limit);
-    uv_timer_stop(&u->looks_alive);
-    uv_timer_stop(&u->is_alive);
+    timer_stop(&u->looks_alive);
+    timer_stop(&u->is_alive);
     u->check = CHECK_NONE;
 }
 
@@ -455,16 +455,15 @@ void unit_describe(const struct unit *u, struct monitor_resource *ret)
 struct unit *unit_new(const struct unit_env *env, uint64_t id, const char *name)
 {
     struct unit *u = xcalloc(1, sizeof *u);
-    uv_timer_t *timers[] = {&u->limit, &u->looks_alive, &u->is_alive};
 
     u->env = env;
     u->id = id;
     u->name = xstrdup(name);
-    for (size_t i = 0; i < sizeof timers / sizeof timers[0]; i++) {
-        uv_timer_init(env->loop, timers[i]);
-        timers[i]->data = u;
-        u->open_handles++;
-    }
+    uv_timer_init(env->loop, &u->limit);
+    u->limit.data = u;
+    timer_init(&u->looks_alive, env->loop, u);
+    timer_init(&u->is_alive, env->loop, u);
+    u->open_handles = 3;
     return u;
 }
 
@@ -487,6 +486,6 @@ void unit_free(struct unit *u)
     life_free(u->waiting);
     u->waiting = NULL;
     uv_close((uv_handle_t *)&u->limit, unit_on_closed);
-    uv_close((uv_handle_t *)&u->looks_alive, unit_on_closed);
-    uv_close((uv_handle_t *)&u->is_alive, unit_on_closed);
+    uv_close((uv_handle_t *)&u->looks_alive.handle, unit_on_closed);
+    uv_close((uv_handle_t *)&u->is_alive.handle, unit_on_closed);
 }

@@ -67,9 +67,9 @@ static bool may_be_asked(const struct guardian *g)
            ioctl(g->fd, SIOCOUTQ, &unread) == 0 && unread == 0;
 }
 
-static void on_tick(uv_timer_t *timer)
+static void on_tick(void *data)
 {
-    struct guardians *gs = timer->data;
+    struct guardians *gs = data;
     struct guardians_watch *w = &gs->watch;
     uint16_t tasks = machine_tasks();
     int grown = (int)w->grown + (int16_t)(tasks - w->tasks);
@@ -77,7 +77,7 @@ static void on_tick(uv_timer_t *timer)
     w->tasks = tasks;
     w->grown = grown > 0 ? (unsigned)grown : 0;
     if (gs->count == 0)
-        uv_timer_stop(timer);
+        timer_stop(&w->tick);
     if (w->grown < w->tasks_max / COUNTS_TO_MAX)
         return;
     w->grown = 0;
@@ -123,8 +123,7 @@ void guardian_watches(struct guardian *g, int watch)
 void guardians_watch_init(struct guardians *gs)
 {
     gs->watch = (struct guardians_watch){.tasks_max = find_tasks_max(), .logs = -1};
-    uv_timer_init(gs->loop, &gs->watch.tick);
-    gs->watch.tick.data = gs;
+    timer_init(&gs->watch.tick, gs->loop, gs);
     gs->open_handles++;
 }
 
@@ -133,9 +132,9 @@ void guardians_watch_begin(struct guardians *gs)
 {
     struct guardians_watch *w = &gs->watch;
 
-    if (!uv_is_active((uv_handle_t *)&w->tick)) {
+    if (!timer_is_pending(&w->tick)) {
         w->tasks = machine_tasks();
-        uv_timer_start(&w->tick, on_tick, TICK_MS, TICK_MS);
+        timer_start(&w->tick, on_tick, TICK_MS, TICK_MS);
     }
     if (w->logs >= 0 || (w->logs = inotify_init1(IN_CLOEXEC | IN_NONBLOCK)) < 0)
         return;
@@ -147,7 +146,7 @@ void guardians_watch_begin(struct guardians *gs)
 
 void guardians_watch_close(struct guardians *gs, uv_close_cb closed)
 {
-    uv_close((uv_handle_t *)&gs->watch.tick, closed);
+    uv_close((uv_handle_t *)&gs->watch.tick.handle, closed);
     if (gs->watch.logs < 0)
         return;
     uv_close((uv_handle_t *)&gs->watch.poll, closed);

@@ -505,7 +505,7 @@ static uint32_t try_it(struct world *w, unsigned *ret_timeout_s)
 
 static void end_trial(struct world *w)
 {
-    uv_timer_start(&w->fencing.trial, w->fencing.trial.timer_cb, 0, 0);
+    timer_start(&w->fencing.trial, w->fencing.trial.due, 0, 0);
     while (self_fencing_is_trying(&w->fencing))
         uv_run(&w->loop, UV_RUN_ONCE);
     hear(w);

@@ -84,7 +84,7 @@ static void handle_init(uv_loop_t *loop, uv_handle_t *h, uv_handle_type type)
     process_of(loop)->open++;
 }
 
-enum { CLOSING = 1, ACTIVE = 2 };
+enum { CLOSING = 1 };
 
 static void closed(void *arg)
 {
@@ -113,12 +113,7 @@ void uv_close(uv_handle_t *h, uv_close_cb cb)
     event_at(sim.now_ns + 1, p, closed, h, NULL);
 }
 
-int uv_is_active(const uv_handle_t *h)
-{
-    if (h->type == UV_TIMER)
-        return h->u.reserved[0] != NULL;
-    return (h->flags & ACTIVE) != 0;
-}
+/* There is no uv_is_active() here, so that a call does not link: see net/timer.h. */
 
 int uv_is_closing(const uv_handle_t *h)
 {
