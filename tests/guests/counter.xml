@@ -1,4 +1,5 @@
-<!-- The guest of counter.asm. Its image and its console are in the folder @DIR@. -->
+<!-- The guest of counter.asm. Its image and its console are in the folder @DIR@.
+     It is emulated (type qemu): /dev/kvm may be there and yet run no guest. -->
 <domain type='qemu'>
   <name>@NAME@</name>
   <uuid>@UUID@</uuid>

@@ -3,6 +3,9 @@
 It stands on the bridge of a Site (tests/machines), beside its Machines, and obeys like them. Its
 root is that of this machine, with the files in its folder `own` in front, and what it changes there
 is gone when it is reset. /var/lib/holdfast is on a disk of its own and stays.
+
+KVM is never used. Inside another virtual machine, /dev/kvm may open and yet run no guest, and QEMU
+then hangs instead of falling back to emulation.
 """
 
 import itertools
@@ -134,7 +137,7 @@ class Guest:
             shutil.copy(KERNEL / file, site_folder)
         for gone in ("agent", "qmp"):
             (site_folder / gone).unlink(missing_ok=True)
-        words = f"""qemu-system-x86_64 -accel kvm -accel tcg -machine q35 -m 640 -nodefaults
+        words = f"""qemu-system-x86_64 -accel tcg -machine q35 -m 640 -nodefaults
             -display none -no-reboot -serial file:console -kernel vmlinuz -initrd initramfs
             -global ICH9-LPC.noreboot=off -device i6300esb
             -drive file=disk,format=raw,if=virtio
