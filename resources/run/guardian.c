@@ -100,12 +100,15 @@ static uint32_t guardian_fork(struct guardian *g, char *why, size_t size)
     pid = fork_guardian(g->all, &g->plan, link);
     if (pid < 0) {
         rc = explain_errno(errno, why, size);
-        goto close_link;
+        goto aim_outside;
     }
     g->pid = pid;
     g->fd = link[0];
     link[0] = -1;
 
+aim_outside:
+    if (g->all->space != NULL)
+        pid_namespace_aim(g->all->space, false); /* The next fork checks for errors. */
 close_link:
     if (link[0] >= 0)
         close(link[0]);

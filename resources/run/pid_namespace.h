@@ -51,7 +51,12 @@ bool pid_namespace_is_dying(const struct pid_namespace *ns);
 void pid_namespace_reaped(struct pid_namespace *ns);
 
 /* Put the next forks of this process into the namespace (`inside`), or where the process itself is.
- * Returns 0 or an errno. After an error, do not fork. */
+ * Returns 0 or an errno. After an error, do not fork.
+ *
+ * Aim outside again before the loop goes on. A process that aims inside cannot get a thread, not
+ * even one of the kernel's own for io_uring. libuv 1.45 and later change their epoll set through
+ * io_uring, which needs such a thread when the set is locked, as while lsof reads it. libuv aborts
+ * if that fails. */
 int pid_namespace_aim(struct pid_namespace *ns, bool inside);
 
 /* Enter the mount namespace, to see the mounts and /proc of the services. A guardian that was

@@ -7,6 +7,7 @@
 #include <string.h>
 #include <sys/mount.h>
 #include <sys/resource.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/clock.h"
@@ -68,6 +69,29 @@ static void kill_all_of_holdfast(struct world *w, long pid)
         if (all[i % 3] != 0)
             kill((pid_t)all[i % 3], signals[i / 3]);
     }
+}
+
+static ino_t namespace_of(long pid, const char *name)
+{
+    char path[64];
+    struct stat st;
+
+    snprintf(path, sizeof path, "/proc/%ld/ns/%s", pid, name);
+    cr_assert_eq(stat(path, &st), 0);
+    return st.st_ino;
+}
+
+/* Otherwise the kernel cannot give the monitor a thread for libuv's io_uring, and libuv aborts. */
+Test(pid_namespace, the_monitor_aims_at_it_only_for_a_fork)
+{
+    struct world w;
+
+    setup(&w);
+    world_online(&w, 1, "process", "CommandLine", "exec sleep 1000", NULL);
+    world_wait_state(&w, 1, MONITOR_ONLINE);
+    long monitor = world_monitor_pid(&w);
+    cr_expect_eq(namespace_of(monitor, "pid_for_children"), namespace_of(monitor, "pid"));
+    world_teardown(&w);
 }
 
 Test(pid_namespace, nothing_goes_on_when_all_of_holdfast_is_killed_at_once)
