@@ -516,6 +516,9 @@ void host_wake(struct host *h)
 {
     if (h->finished)
         return;
+    /* The loop's clock still shows when the monitor fell asleep. A timer that the end of the lease
+     * starts would count from then, and the node might end itself at once. */
+    uv_update_time(h->loop);
     lease_set_running(h->lease, guardians_count(h->guardians));
     lease_check(h->lease);
 }

@@ -12,6 +12,7 @@
 
 /* SIGKILL takes milliseconds, on an overloaded machine hundreds of them. */
 enum { OVERDUE_MS = 500, TIMEOUT_S_MAX = 60 };
+enum { LAST_READ_MS = 10 }; /* The last part of OVERDUE_MS: see on_almost_overdue(). */
 
 /* --------------------------------------------------------------- any resource */
 
@@ -26,6 +27,16 @@ static void on_overdue(void *data)
                        "ends itself");
     uv_timer_stop(&v->feed); /* A watchdog that is held resets the node if it is not fed. */
     watchdog_arm(&v->watchdog);
+}
+
+/* Let the loop read what has arrived before the node ends itself. If the monitor has stood still,
+ * everything may have ended long ago, and libuv may run timers before it reads the reports. */
+static void on_almost_overdue(void *data)
+{
+    struct self_fencing *v = data;
+
+    uv_update_time(v->overdue.handle.loop);
+    timer_start(&v->overdue, on_overdue, LAST_READ_MS, 0);
 }
 
 /* ---------------------------------------------------------------- SelfFencing */
@@ -308,7 +319,7 @@ void self_fencing_update(struct self_fencing *v, const struct self_fencing_facts
     v->facts = *facts;
     if (facts->overdue && !armed && v->watchdog.how != SELF_FENCE_NONE &&
         !timer_is_pending(&v->overdue))
-        timer_start(&v->overdue, on_overdue, OVERDUE_MS, 0);
+        timer_start(&v->overdue, on_almost_overdue, OVERDUE_MS - LAST_READ_MS, 0);
     if (!facts->overdue)
         timer_stop(&v->overdue);
     if (self_fencing_is_trying(v))

@@ -272,6 +272,41 @@ Test(monitor, leaves_the_watchdog_alone_if_all_ends_with_the_lease)
     cr_assert_not(written);
 }
 
+/* The guardian ends the service while the monitor is frozen. The half second for that begins when
+ * the monitor wakes up, not when it fell asleep. */
+Test(monitor, leaves_the_watchdog_alone_if_all_has_ended_while_it_was_frozen)
+{
+    struct fake_watchdog device = {0};
+    char path[128];
+    struct world w;
+
+    world_setup_bare(&w);
+    snprintf(path, sizeof path, "%s/watchdog", w.dir);
+    cr_assert_eq(mkfifo(path, 0600), 0);
+    device.fd = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+    w.self_fence = "watchdog";
+    w.watchdog = path;
+    world_link_open(&w, &w.link);
+    service(&w, RES);
+    long pid = world_resource(&w, RES)->pid;
+    pid_t monitor = (pid_t)world_monitor_pid(&w);
+    monitor_set_lease(w.link.monitor, 43, clock_boot_ms(), clock_boot_ms() + 1000);
+    world_settle(&w);
+    kill(monitor, SIGSTOP);
+    world_wait_dead(&w, pid);
+    world_run_for(&w, 600);
+    uint64_t thawed_ms = clock_boot_ms();
+    kill(monitor, SIGCONT);
+    world_wait_state(&w, RES, MONITOR_FAILED);
+    bool in_time = clock_boot_ms() <= thawed_ms + 400;
+    bool written = watchdog_is_written(&device);
+    close(device.fd);
+    world_teardown(&w);
+    if (!in_time)
+        cr_skip_test("this machine is too slow to end anything in its time");
+    cr_assert_not(written);
+}
+
 /* The worst case: nobody is left to end the service. The kernel ends its main
  * process, and the next monitor what is in its cgroup. */
 Test(monitor, when_its_guardian_is_killed_with_it_the_next_one_cleans_up)

@@ -252,6 +252,48 @@ Test(self_fencing, marks_that_something_needs_a_reset_until_all_of_it_has_ended)
     teardown(&w);
 }
 
+static void on_stop(uv_timer_t *timer)
+{
+    uv_stop(timer->loop);
+}
+
+static void on_all_ended(uv_poll_t *poll, int status, int events)
+{
+    (void)status;
+    (void)events;
+    look(poll->data, false, false, 0);
+    uv_poll_stop(poll);
+}
+
+/* The monitor stands still for the whole half second, and the report of the end waits to be read.
+ * A timer may run before the loop reads it. */
+Test(self_fencing, reads_what_has_arrived_before_it_arms_the_watchdog)
+{
+    struct world w;
+    uv_poll_t report;
+    int ends[2];
+
+    setup(&w, SELF_FENCE_WATCHDOG, 62000);
+    cr_assert_eq(pipe(ends), 0);
+    uv_poll_init(&w.loop, &report, ends[0]);
+    report.data = &w;
+    uv_poll_start(&report, UV_READABLE, on_all_ended);
+    look(&w, true, false, 0);
+    cr_assert_eq(write(ends[1], "", 1), 1);
+    usleep(600 * 1000);
+    uv_update_time(&w.loop);
+    /* In this mode every version of libuv begins with the timers. */
+    uv_timer_start(&w.tick, on_stop, 1, 0);
+    uv_run(&w.loop, UV_RUN_DEFAULT);
+    hear(&w);
+    cr_assert_eq(w.fed, 0);
+    cr_assert_not(w.closed, "it was never opened");
+    uv_close((uv_handle_t *)&report, NULL);
+    teardown(&w);
+    close(ends[0]);
+    close(ends[1]);
+}
+
 Test(self_fencing, does_not_admit_what_it_cannot_mark)
 {
     struct world w;

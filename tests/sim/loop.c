@@ -28,14 +28,21 @@ int uv_loop_close(uv_loop_t *loop)
     return process_of(loop)->open == 0 ? 0 : UV_EBUSY;
 }
 
+static uint64_t loop_ns(const uv_loop_t *loop)
+{
+    const struct process *p = process_of(loop);
+
+    return p->clock_is_old ? p->entered_ns : machine_slewed_ns(p->machine);
+}
+
 uint64_t uv_now(const uv_loop_t *loop)
 {
-    return machine_slewed_ns(process_of(loop)->machine) / MS;
+    return loop_ns(loop) / MS;
 }
 
 void uv_update_time(uv_loop_t *loop)
 {
-    (void)loop;
+    process_of(loop)->clock_is_old = false;
 }
 
 /* Never called: the simulation turns the loops. */
@@ -142,7 +149,7 @@ static void timer_fire(void *arg)
 
 static void timer_arm(uv_timer_t *t, uint64_t ms)
 {
-    timer_plan(t, machine_slewed_ns(process_of(t->loop)->machine) + ms * MS);
+    timer_plan(t, loop_ns(t->loop) + ms * MS);
 }
 
 /* Fires when the slewed clock shows `due_ns`. */

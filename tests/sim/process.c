@@ -102,8 +102,12 @@ static void plan_turn(struct process *p)
 
 static void run_inside(struct process *p, void (*fn)(void *arg), void *arg)
 {
-    if (p->kind == PROCESS_MONITOR && p->host != NULL)
+    if (p->kind == PROCESS_MONITOR && p->host != NULL) {
+        p->clock_is_old = true; /* The monitor wakes up outside of uv_run(). */
         host_wake(p->host);
+    }
+    p->clock_is_old = false;
+    p->entered_ns = machine_slewed_ns(p->machine);
     /* Waking may have ended what this event was to do. */
     if (!event_is_canceled())
         fn(arg);

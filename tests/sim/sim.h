@@ -49,6 +49,8 @@ struct process {
     uv_loop_t *loop;
     uv_check_t *check; /* Called at the end of each turn; NULL. */
     bool turn_planned;
+    uint64_t entered_ns; /* When it last ran, on the slewed clock. */
+    bool clock_is_old;   /* The clock of its loop still shows `entered_ns`. */
     unsigned open; /* Handles and the like that keep its loop alive. */
     bool started;
     struct daemon *daemon; /* In its heap. */
