@@ -221,7 +221,7 @@ Test(fence, a_leader_that_stood_still_takes_nobody_for_silent)
         world_renew(&s.w, 3, i);
         RUN_UNTIL(&s.w, node_of(&s, 3)->renewed_seq == i);
         nanosleep(&still, NULL);
-        uv_run(&s.w.loop, UV_RUN_NOWAIT); /* Timers come first. */
+        uv_run(&s.w.loop, UV_RUN_NOWAIT); /* Run the timers before the next renewal. */
     }
     assert_left_alone(&s);
     teardown(&s);

@@ -361,14 +361,16 @@ static void pass(unsigned ms)
         continue;
 }
 
-/* All that was proposed before this is applied when it returns. */
+/* When this returns, all that was proposed before is applied, and no pulse is under way. The timer
+ * may propose one meanwhile: since libuv 1.45, a step ends with the timers instead of beginning
+ * with them, so the first one after a start finds this node leading. */
 static void settle(struct world *w)
 {
     unsigned done = 0;
     struct command tick = {.kind = COMMAND_TICK};
 
     world_change(w, &tick, 20000, ignore, &done);
-    RUN_UNTIL(w, done > 0);
+    RUN_UNTIL(w, done > 0 && !w->pulse->tick_under_way);
 }
 
 static void other_node_up(struct world *w, uint32_t id, const char *name)
@@ -402,7 +404,7 @@ static void begin_with_others_after_a_restart(struct world *w)
     w->config.timing.pulse_ms = LONG_PULSE_MS;
     world_restart(w);
     RUN_UNTIL(w, cluster_node(replica_cluster(w->replica), 3) != NULL && renewed(w, 3) == 1000);
-    settle(w); /* No pulse is under way. */
+    settle(w);
 }
 
 /* Pulses 6 s apart, a lease of 8: it ends two seconds after the second pulse, and four
