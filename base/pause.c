@@ -14,7 +14,9 @@ enum {
  * tolerance has a limit. */
 static double tolerance_ns(double span_ns)
 {
-    return PAUSE_MS_MIN * 1e6 + (span_ns < SPAN_NS_MAX ? span_ns : SPAN_NS_MAX) / 8;
+    const double most_ns = SPAN_NS_MAX;
+
+    return (double)PAUSE_MS_MIN * 1e6 + (span_ns < most_ns ? span_ns : most_ns) / 8;
 }
 
 /* Return whether both readings of the clocks were quick, compared with the time between them. A
@@ -70,7 +72,7 @@ uint64_t pause_weigh(struct pause_meter *m, const struct pause_look *now)
         m->doubted = true;
         return (uint64_t)(missed_ns / 1e6);
     }
-    if (ns < RATE_NS_MIN)
+    if (ns < (double)RATE_NS_MIN)
         return 0; /* Too short a span: go on measuring from `last`. */
     m->doubted = false;
     m->last = *now;

@@ -20,10 +20,10 @@ static const struct {
     uint32_t not_found;
     uint32_t gone; /* Error code if the name now means another object. */
 } kinds[HANDLE_KIND_COUNT] = {
-    [HANDLE_CLUSTER] = {"cluster.get"},
+    [HANDLE_CLUSTER] = {.get = "cluster.get"},
     [HANDLE_GROUP] = {"group.get", GUID_GROUP, ERROR_GROUP_NOT_FOUND, ERROR_GROUP_NOT_AVAILABLE},
     /* A node that was set up anew has another id, and is still the same node. */
-    [HANDLE_NODE] = {"node.get", 0, ERROR_CLUSTER_NODE_NOT_FOUND},
+    [HANDLE_NODE] = {.get = "node.get", .not_found = ERROR_CLUSTER_NODE_NOT_FOUND},
     [HANDLE_RESOURCE] = {"resource.get", GUID_RESOURCE, ERROR_RESOURCE_NOT_FOUND,
                          ERROR_RESOURCE_NOT_AVAILABLE},
     [HANDLE_NETWORK] = {"network.get", GUID_NETWORK, ERROR_CLUSTER_NETWORK_NOT_FOUND,

@@ -1,5 +1,6 @@
 #include "cli/watch/live.h"
 
+#include <assert.h>
 #include <errno.h>
 #include <poll.h>
 #include <unistd.h>
@@ -111,6 +112,7 @@ static void press_keys(struct live *l, bool final)
 
 static void read_keys(struct live *l)
 {
+    assert(l->typed_len <= sizeof l->typed);
     ssize_t n = read(l->terminal->in, l->typed + l->typed_len, sizeof l->typed - l->typed_len);
 
     if (n == 0 || (n < 0 && errno != EINTR && errno != EAGAIN))

@@ -156,7 +156,7 @@ static void loss_append(struct queue *q, const struct registration *r)
                                 .name = r->covers_all ? r->id : ""};
 
     append(q, r,
-           q->version == PORT_V1 ? CLUSTER_CHANGE_CLUSTER_RECONNECT
+           q->version == PORT_V1 ? (uint64_t)CLUSTER_CHANGE_CLUSTER_RECONNECT
                                  : CLUSTER_CHANGE_CLUSTER_LOST_NOTIFICATIONS_V2,
            &loss);
 }

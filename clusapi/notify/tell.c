@@ -223,15 +223,16 @@ void tell_parent(struct teller *t, struct mirrored *o, uint64_t parent)
         o->parent = parent != 0 ? parent : o->parent;
         return;
     }
-    parent_tell(
-        t, o, is_group ? CLUSTER_CHANGE_NODE_GROUP_LOST_V2 : CLUSTER_CHANGE_GROUP_RESOURCE_LOST_V2);
+    parent_tell(t, o,
+                is_group ? (uint64_t)CLUSTER_CHANGE_NODE_GROUP_LOST_V2
+                         : CLUSTER_CHANGE_GROUP_RESOURCE_LOST_V2);
     o->parent = parent;
     parent_tell(t, o,
-                is_group ? CLUSTER_CHANGE_NODE_GROUP_GAINED_V2
+                is_group ? (uint64_t)CLUSTER_CHANGE_NODE_GROUP_GAINED_V2
                          : CLUSTER_CHANGE_GROUP_RESOURCE_GAINED_V2);
     tell_text(t,
               notice_of(t, o,
-                        is_group ? CLUSTER_CHANGE_GROUP_OWNER_NODE_V2
+                        is_group ? (uint64_t)CLUSTER_CHANGE_GROUP_OWNER_NODE_V2
                                  : CLUSTER_CHANGE_RESOURCE_OWNER_GROUP_V2),
               parent_id(t, o));
 }

@@ -47,7 +47,7 @@ static void owners_tell(struct teller *t, const struct mirrored *o)
 {
     struct notice n =
         notice_of(t, o,
-                  o->kind == HANDLE_GROUP ? CLUSTER_CHANGE_GROUP_PREFERRED_OWNERS_V2
+                  o->kind == HANDLE_GROUP ? (uint64_t)CLUSTER_CHANGE_GROUP_PREFERRED_OWNERS_V2
                                           : CLUSTER_CHANGE_RESOURCE_POSSIBLE_OWNERS_V2);
     const struct value *now =
         queue_wants_buffer(t->queue, t->source, &n) ? teller_fetch(t, o) : NULL;

@@ -46,12 +46,15 @@ static void *run_events(void *unused)
 /* Offer the connection to the other threads until it is lost. */
 static void offer(virConnectPtr connection)
 {
+    /* libvirt takes the handlers of all events as one type. Compilers accept a cast between
+     * function types only by way of this one. */
+    void (*handler)(void) = (void (*)(void))event_handler;
     int events;
 
     virConnectSetKeepAlive(connection, KEEPALIVE_S, KEEPALIVES_MISSED_MAX);
     virConnectRegisterCloseCallback(connection, on_closed, NULL, NULL);
     events = virConnectDomainEventRegisterAny(connection, NULL, VIR_DOMAIN_EVENT_ID_LIFECYCLE,
-                                              VIR_DOMAIN_EVENT_CALLBACK(event_handler), NULL, NULL);
+                                              VIR_DOMAIN_EVENT_CALLBACK(handler), NULL, NULL);
     pthread_mutex_lock(&lock);
     current = connection;
     is_lost = false;
