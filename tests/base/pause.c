@@ -78,7 +78,7 @@ Test(pause, who_was_held_for_long_misses_no_more_of_it)
     struct pause_meter m;
 
     setup(&m);
-    machine.paused_ms += PAUSE_MS_UNSEEN;
+    machine.paused_ms += (double)PAUSE_MS_UNSEEN;
     cr_assert_geq(look(&m, 5000, 0, 0), PAUSE_MS_UNSEEN - 1);
 }
 

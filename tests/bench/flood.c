@@ -262,7 +262,7 @@ static void arguments(struct flood *f, int argc, char **argv)
             usage();
     }
     if (f->port == 0 || f->link_count == 0 || f->link_count > CONNECTIONS_MAX || f->seconds <= 0 ||
-        f->seconds > SECONDS_MAX)
+        f->seconds > (double)SECONDS_MAX)
         usage();
 }
 

@@ -240,8 +240,8 @@ static void measure_calls(struct bench *b)
         call(b, COMMAND_GROUP_ONLINE, g);
         settle(b, find_group(b, g));
     }
-    tell(b, "one group offline", offline / SAMPLES * 1e6, "us", 20);
-    tell(b, "the digest after it", digest / SAMPLES * 1e6, "us", 0);
+    tell(b, "one group offline", offline / (double)SAMPLES * 1e6, "us", 20);
+    tell(b, "the digest after it", digest / (double)SAMPLES * 1e6, "us", 0);
     tell(b, "one resource report", report / reports * 1e6, "us", 20);
 }
 
@@ -377,11 +377,11 @@ static void measure_drains(struct bench *b, double ratio_max)
     double away = drain_seconds(MANY, &back), few_away = drain_seconds(FEW, &few_back);
 
     tell(b, "drain of 8,000 groups, each resource reported for itself", away * 1e3, "ms", 0);
-    tell(b, "  for each group, in the time of one among 250", away / MANY / (few_away / FEW), "",
-         ratio_max);
+    tell(b, "  for each group, in the time of one among 250",
+         away / (double)MANY / (few_away / (double)FEW), "", ratio_max);
     tell(b, "their way back when the node is resumed", back * 1e3, "ms", 0);
-    tell(b, "  for each group, in the time of one among 250", back / MANY / (few_back / FEW), "",
-         ratio_max);
+    tell(b, "  for each group, in the time of one among 250",
+         back / (double)MANY / (few_back / (double)FEW), "", ratio_max);
 }
 
 /* The loop of each node listens to nobody while it applies one command, and the longest is about

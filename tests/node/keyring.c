@@ -45,9 +45,9 @@ static void come_up(struct stage *s, uint32_t id)
     up.node_up.address = up.node_up.disk = name;
     up.node_up.levels = (struct level_range){LEVEL_MIN, LEVEL_MAX};
     cr_assert_eq(apply(s, up), 0);
-    cr_assert_eq(apply(s, (struct command){.kind = COMMAND_NODE_KEYS,
-                                           .node_keys = {id, {*key_of(&s->rings[id])}}}),
-                 0);
+    struct command keys = {.kind = COMMAND_NODE_KEYS,
+                           .node_keys = {.node = id, .keys = {*key_of(&s->rings[id])}}};
+    cr_assert_eq(apply(s, keys), 0);
 }
 
 /* A secured cluster of the nodes 1 and 2, which both know that. Node 3 has only a key. */
@@ -248,7 +248,8 @@ Test(keyring, a_list_is_taken_only_from_a_node)
 
 Test(keyring, a_late_command_brings_no_old_key_back)
 {
-    struct command first = {.kind = COMMAND_NODE_KEYS, .node_keys = {2, {{{1}}}, true}};
+    struct command first = {.kind = COMMAND_NODE_KEYS,
+                            .node_keys = {.node = 2, .keys = {{{1}}}, .only_if = true}};
     struct command second = {.kind = COMMAND_NODE_KEYS, .node_keys = {2, {{{2}}}, true, {{{1}}}}};
     struct stage s;
 
@@ -297,9 +298,9 @@ Test(keyring, a_change_of_key_that_breaks_off_leaves_a_key_that_is_taken)
     cr_assert_not(key_id_equal(&old, key_of(&s.rings[2])));
     cr_assert(takes(&s, &s.rings[2], 2));
     cr_assert_eq(rekey(&s.rings[2]), ERROR_BUSY, "the state does not list that key yet");
-    cr_assert_eq(apply(&s, (struct command){.kind = COMMAND_NODE_KEYS,
-                                            .node_keys = {2, {*key_of(&s.rings[2])}}}),
-                 0);
+    struct command keys = {.kind = COMMAND_NODE_KEYS,
+                           .node_keys = {.node = 2, .keys = {*key_of(&s.rings[2])}}};
+    cr_assert_eq(apply(&s, keys), 0);
     keyring_follow(s.rings[2].k, s.state);
     cr_assert_neq(rekey(&s.rings[2]), 0, "next-key.pem is the only copy, and is not overwritten");
     teardown(&s);
