@@ -23,10 +23,9 @@
 #include "consensus/segments.h"
 #include "consensus/transport.h"
 
-#if !defined(RAFT_VERSION_NUMBER) || RAFT_VERSION_NUMBER < 2200
-#error "libraft 0.22 or later is needed: 0.15 of plain Debian 12 loses data on a full disk \
-and commits entries of old terms by counting replicas. Run scripts/deps, which takes 0.22 from \
-backports."
+#if !defined(RAFT_VERSION_NUMBER) || RAFT_VERSION_NUMBER < 2201
+#error "libraft 0.22.1 or later is needed: 0.22.0 has other structures, and 0.15 of plain \
+Debian 12 loses data on a full disk. On Debian, run `make deps`, which installs 0.22.1."
 #endif
 
 enum {
@@ -112,6 +111,16 @@ static void on_turn_end(uv_check_t *handle)
 }
 
 /* -------------------------------------------------------- opening and closing */
+
+/* libraft does not export its version, and 0.22.0 has the soname and the symbols of 0.22.1. So see
+ * where it stores a setting that 0.22.1 has moved. Both only assign it, within the structure. */
+bool consensus_library_fits(void)
+{
+    struct raft probe = {0};
+
+    raft_set_snapshot_threshold(&probe, 1);
+    return probe.legacy.snapshot_threshold == 1;
+}
 
 static int bootstrap(struct consensus *c, const struct consensus_config *config)
 {

@@ -147,6 +147,9 @@ struct consensus_config {
     unsigned snapshot_trailing;  /* 0: 8192. */
 };
 
+/* Return whether the libraft that is loaded has the structures that this program was built for. If
+ * not, as with 0.22.0, call nothing else: the process would crash. */
+bool consensus_library_fits(void);
 /* Check the directory, load it, start. `snapshot` and other callbacks may be called from inside.
  * Returns 0 with *ret, or an error code with *ret_why (to free) that names the file and what to
  * do. */

@@ -14,6 +14,7 @@
 #include "base/memory.h"
 #include "base/text.h"
 #include "base/version.h"
+#include "consensus/consensus.h"
 #include "net/proof.h"
 #include "net/tls_own.h"
 #include "node/api/limits.h"
@@ -99,6 +100,18 @@ static void on_early_hangup(int signum)
     log_reopen_soon = 1;
 }
 
+/* Returns whether the machine's libraft can be used; prints why not. */
+static bool library_fits(void)
+{
+    if (consensus_library_fits())
+        return true;
+    fputs("holdfastd: this machine's libraft.so.0 does not fit this program, which would crash "
+          "with it. It is probably version 0.22.0. Install libraft 0.22.1, or use the portable "
+          "build of Holdfast, which contains it.\n",
+          stderr);
+    return false;
+}
+
 /* Run the node until it is told to stop. `log_format` is that of the arguments, or NULL. Returns
  * the exit status. */
 static int serve(struct config *config, bool foreground, const char *log_format)
@@ -113,6 +126,8 @@ static int serve(struct config *config, bool foreground, const char *log_format)
         fputs("holdfastd: --log-format is " LOG_FORMAT_NAMES "\n", stderr);
         return 2;
     }
+    if (!library_fits())
+        return EXIT_CONFIG;
     log_set_format(format);
     uint32_t code = log_open(config->log, config->node, config->debug ? LOG_DEBUG_ : LOG_INFO_);
     if (code != 0) {
@@ -179,7 +194,7 @@ static void tell_good(const char *path, const struct config *config)
 /* Finish --check for a file that has been loaded. Returns the exit status. */
 static int check_file(const char *path, struct config *config)
 {
-    if (!check_tls(path, config))
+    if (!library_fits() || !check_tls(path, config))
         return EXIT_CONFIG;
     warn_of_secret(path, config);
     tell_good(path, config);

@@ -505,3 +505,8 @@ Test(consensus, a_segment_that_cannot_be_closed_ends_the_process_while_all_can_b
     n->state.len -= sizeof(uint32_t) + strlen("end");
     assert_counts_up(&n->state);
 }
+
+Test(consensus, the_library_that_it_was_built_with_fits)
+{
+    cr_assert(consensus_library_fits());
+}
