@@ -142,6 +142,11 @@ bool moment_parse(const char *text, uint64_t now_ms, struct moment *ret);
 /* Parse the argument of an option that was given. Returns CLI_DONE, or CLI_USAGE after reporting
  * what is wrong. */
 int cli_moment(struct cli *cli, enum option_id id, struct moment *ret);
+/* Read the state at the moment of --at, with the `detail` of history.get (NULL: all) and the
+ * `explain` of struct call. If that moment is before the cluster was created, print so and return
+ * CLI_DONE with *ret NULL. With --json that stays a refusal: a program expects a state. */
+int cli_read_past(struct cli *cli, const char *detail, bool (*explain)(struct cli *, uint32_t),
+                  const struct value **ret);
 
 /* Add the parameters of one call from the command line, to make the call or to rehearse it. Returns
  * CLI_DONE, or CLI_USAGE after reporting what is wrong. The functions for resources do not add the

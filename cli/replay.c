@@ -43,23 +43,68 @@ static void show_events(const struct cli *cli, struct arena *a, const struct val
         show_event(cli, a, &events->items[i]);
 }
 
+/* If the cluster's first command is later than `at_ms`, print so and return true. The node refuses
+ * the call once that command has left its Raft log. */
+static bool tell_before_creation(struct cli *cli, uint64_t at_ms)
+{
+    struct arena *a = &cli->arena;
+    struct call call;
+    uint64_t created_ms;
+
+    call_init(&call, "history.get", false);
+    call_uint(&call, "index", 1);
+    created_ms = value_number(cli_call_quietly(cli, &call), "time_ms");
+    if (at_ms >= created_ms)
+        return false;
+    fprintf(cli->io->out, "The cluster did not exist yet at %s.\nIt was created at %s, %s.\n",
+            text_time(a, at_ms), text_time(a, created_ms),
+            text_ago(a, clock_wall_ms(), created_ms));
+    return true;
+}
+
+static bool is_not_found(uint32_t code)
+{
+    return code == ERROR_NOT_FOUND;
+}
+
+static void init_past_call(struct call *call, const struct moment *moment, const char *detail,
+                           bool (*explain)(struct cli *, uint32_t))
+{
+    call_init(call, "history.get", false);
+    call_uint(call, moment->is_index ? "index" : "time_ms", moment->value);
+    call_str(call, "detail", detail);
+    call->explain = explain;
+}
+
+int cli_read_past(struct cli *cli, const char *detail, bool (*explain)(struct cli *, uint32_t),
+                  const struct value **ret)
+{
+    struct moment moment;
+    struct call call;
+    int status = cli_moment(cli, OPTION_AT, &moment);
+
+    if (status != CLI_DONE)
+        return status;
+    if (!moment.is_index && !cli_has(cli, OPTION_JSON)) {
+        init_past_call(&call, &moment, detail, explain);
+        call.tolerates = is_not_found;
+        status = cli_call(cli, &call, cli->command->noun, &cli->arena, ret);
+        if (status == CLI_DONE || !is_not_found(cli->refused))
+            return status;
+        if (tell_before_creation(cli, moment.value)) {
+            *ret = NULL;
+            return CLI_DONE;
+        }
+        /* The node has another reason. Ask again, so that the refusal is reported. */
+    }
+    init_past_call(&call, &moment, detail, explain);
+    return cli_call(cli, &call, cli->command->noun, &cli->arena, ret);
+}
+
 /* Do not report that the answer is too large: read_past() then asks for a smaller one. */
 static bool explain_large(struct cli *cli, uint32_t code)
 {
     return code == ERROR_MORE_DATA && !cli_has(cli, OPTION_JSON);
-}
-
-static int ask_past(struct cli *cli, const struct moment *moment, const char *detail,
-                    const struct value **ret)
-{
-    struct call call;
-
-    call_init(&call, "history.get", false);
-    call_uint(&call, moment->is_index ? "index" : "time_ms", moment->value);
-    call_str(&call, "detail", detail);
-    if (detail == NULL)
-        call.explain = explain_large;
-    return cli_call(cli, &call, "replay", &cli->arena, ret);
 }
 
 /* Read the past state. If the answer is too large, ask again without the properties of the
@@ -67,14 +112,10 @@ static int ask_past(struct cli *cli, const struct moment *moment, const char *de
  * answer as too large. */
 static int read_past(struct cli *cli, const struct value **ret)
 {
-    struct moment moment;
-    int status = cli_moment(cli, OPTION_AT, &moment);
+    int status = cli_read_past(cli, NULL, explain_large, ret);
 
-    if (status != CLI_DONE)
-        return status;
-    status = ask_past(cli, &moment, NULL, ret);
     return status == CLI_FAILED && explain_large(cli, cli->refused)
-               ? ask_past(cli, &moment, "state", ret)
+               ? cli_read_past(cli, "state", NULL, ret)
                : status;
 }
 
@@ -85,7 +126,7 @@ int run_replay(struct cli *cli)
     const struct value *past;
     int status = read_past(cli, &past);
 
-    if (status != CLI_DONE)
+    if (status != CLI_DONE || past == NULL)
         return status;
     if (cli_has(cli, OPTION_JSON))
         return json_print_value(cli, past);

@@ -1,4 +1,4 @@
-/* Warnings for a node of the last release, which lacks cluster.attention: those that its own
+/* Warnings for a node of 0.1.0 (level 2), which lacks cluster.attention: those that its own
  * command gave. Add no new ones here, but in node/api/attention.h. */
 #include <string.h>
 

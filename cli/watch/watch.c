@@ -15,7 +15,7 @@ enum {
     PRINTED_ROWS = 200,    /* A printed page gives up details only beyond this length. */
 };
 
-/* The last release knows history.get, but not its `detail`. */
+/* Version 0.1.0 (level 2) knows history.get, but not its `detail`. */
 static bool explain_old(struct cli *cli, uint32_t code)
 {
     if (code != ERROR_INVALID_FUNCTION && code != ERROR_INVALID_PARAMETER)
@@ -28,18 +28,9 @@ static bool explain_old(struct cli *cli, uint32_t code)
 
 static int read_past(struct cli *cli, const struct value **ret)
 {
-    struct moment moment;
-    struct call call;
-    int status = cli_moment(cli, OPTION_AT, &moment);
+    int status = cli_read_past(cli, "overview", explain_old, ret);
 
-    if (status != CLI_DONE)
-        return status;
-    call_init(&call, "history.get", false);
-    call.explain = explain_old;
-    call_uint(&call, moment.is_index ? "index" : "time_ms", moment.value);
-    call_str(&call, "detail", "overview");
-    status = cli_call(cli, &call, "watch", &cli->arena, ret);
-    if (status == CLI_DONE && value_get(*ret, "verdict") == NULL)
+    if (status == CLI_DONE && *ret != NULL && value_get(*ret, "verdict") == NULL)
         return explain_old(cli, ERROR_INVALID_FUNCTION) ? CLI_FAILED : status;
     return status;
 }
@@ -99,7 +90,7 @@ int run_watch(struct cli *cli)
 
     if (cli_has(cli, OPTION_AT)) {
         status = read_past(cli, &page.overview);
-        return status == CLI_DONE ? print_page(cli, &page) : status;
+        return status == CLI_DONE && page.overview != NULL ? print_page(cli, &page) : status;
     }
     (void)feed_seek_majority(cli); /* Without one, the page says so. */
     status = read_present(cli, "cluster.overview", &page.overview);

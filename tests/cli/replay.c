@@ -239,3 +239,47 @@ Test(replay, what_is_not_kept_is_said_at_once)
     run_release(&r);
     fake_stop(f);
 }
+
+/* Refuses every time. The first command is kept if `*data`. */
+static void young(const struct fake_request *request, struct fake_answer *answer, void *data)
+{
+    if (value_get(request->params, "index") != NULL && *(const bool *)data) {
+        answer->json = "{\"index\":1,\"time_ms\":1700000005000}";
+        return;
+    }
+    answer->code = ERROR_NOT_FOUND;
+    answer->message = "what is kept begins later";
+}
+
+Test(replay, a_time_before_the_cluster_was_created_is_no_error)
+{
+    static const char *const verbs[] = {"replay", "watch"};
+    bool is_kept = true;
+    struct fake *f = fake_start(young, &is_kept);
+
+    for (unsigned i = 0; i < 2; i++) {
+        struct run r = RUN(f, verbs[i], "--at", "2020-01-15T00:00Z");
+
+        cr_expect_eq(r.status, CLI_DONE, "%s", r.err);
+        cr_expect(strstr(r.out, "The cluster did not exist yet at 2020-01-1"), "%s", r.out);
+        cr_expect(strstr(r.out, "It was created at 2023-11-1"), "%s", r.out);
+        cr_expect_str_empty(r.err);
+        run_release(&r);
+        r = RUN(f, verbs[i], "--at", "2020-01-15T00:00Z", "--json");
+        cr_expect_eq(r.status, CLI_FAILED, "a program gets a state or a refusal: %s", r.out);
+        run_release(&r);
+    }
+    fake_stop(f);
+}
+
+Test(replay, a_time_that_is_no_longer_kept_is_an_error)
+{
+    bool is_kept = false;
+    struct fake *f = fake_start(young, &is_kept);
+    struct run r = RUN(f, "replay", "--at", "2020-01-15T00:00Z");
+
+    cr_expect_eq(r.status, CLI_FAILED, "%s", r.out);
+    cr_expect(strstr(r.err, "replay: not found: what is kept begins later"), "%s", r.err);
+    run_release(&r);
+    fake_stop(f);
+}

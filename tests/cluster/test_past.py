@@ -77,7 +77,8 @@ def test_the_state_as_it_was_by_index_and_time():
                    for line in shown.splitlines()), shown
         assert "svc" in shown.split("not Online")[1], shown
         assert "Offline -> Pending" in shown.split("last events")[1], shown
-        early = c.cli("n1", "replay", "--at", "2020-01-01T00:00", check=False)
+        assert "did not exist yet" in c.cli("n1", "replay", "--at", "-1d").stdout
+        early = c.cli("n1", "--json", "replay", "--at", "2020-01-01T00:00", check=False)
         begin = early.stderr.split("begins at ")[1].split(",")[0]
         assert c.json("n1", "replay", "--at", begin)["index"] >= 1
         at = c.json("n1", "replay", "--at", str(online["index"]))
