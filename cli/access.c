@@ -297,7 +297,7 @@ int run_whoami(struct cli *cli)
         const char *name = text_field(a, you, "name"), *account = account_name(cli, a, name);
 
         fprintf(cli->io->out, "%s (%s) %s in cluster %s, which is %s\n", name,
-                account != NULL ? account : text_field(a, you, "kind"),
+                account != NULL ? account : text_author_kind(a, you),
                 text_may(value_get(you, "access")), text_field(a, answer, "cluster"),
                 value_is_true(answer, "secured") ? "secured" : "open");
         return CLI_DONE;

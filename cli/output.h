@@ -133,6 +133,9 @@ const char *text_event(const struct cli *cli, struct arena *a, const struct valu
 /* Get the command behind a reason: "by command 42 (group-offline) at 2026-01-31 12:00:00.123, 3 s
  * ago"; "" if there is none. */
 const char *text_command(struct arena *a, const struct value *why);
+/* Get the kind of an author or caller. The kind "root" of the API includes the user that runs the
+ * daemon, who need not be root. */
+const char *text_author_kind(struct arena *a, const struct value *by);
 /* Get an author, the field `by` of an event or operation: "ops (key, from 10.0.0.7:51234, at n2)".
  */
 const char *text_author(struct arena *a, const struct value *by);

@@ -38,9 +38,16 @@ const char *text_event(const struct cli *cli, struct arena *a, const struct valu
         text_if_known(a, "  ", cause), text_if_known(a, "  ", text_failure(a, event)), by);
 }
 
+const char *text_author_kind(struct arena *a, const struct value *by)
+{
+    if (value_is_str(value_get(by, "kind"), "root") && !value_is_str(value_get(by, "name"), "root"))
+        return "the daemon's user";
+    return text_field(a, by, "kind");
+}
+
 const char *text_author(struct arena *a, const struct value *by)
 {
-    return arena_printf(a, "%s (%s%s%s)", text_field(a, by, "name"), text_field(a, by, "kind"),
+    return arena_printf(a, "%s (%s%s%s)", text_field(a, by, "name"), text_author_kind(a, by),
                         text_if_known(a, ", from ", text_field(a, by, "address")),
                         text_if_known(a, ", at ", text_field(a, by, "node")));
 }

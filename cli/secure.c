@@ -26,7 +26,7 @@ static void show_callers(const struct cli *cli, struct arena *a, const struct va
         const char *address = text_field(a, caller, "address");
 
         table_add(&t, text_field(a, caller, "name"));
-        table_add(&t, text_field(a, caller, "kind"));
+        table_add(&t, text_author_kind(a, caller));
         table_add(&t, text_is_known(address) ? address : "the socket");
         table_add(&t, text_field(a, caller, "node"));
         table_add(&t, text_field(a, caller, "calls"));

@@ -97,6 +97,17 @@ Test(access, events_and_operations_name_their_author)
     SAYS("{\"node\":{},\"asked\":" BY "}", "The last request came from ops (key", "why", "n1");
 }
 
+Test(access, the_user_who_runs_the_daemon_is_not_called_root)
+{
+#define USER "{\"name\":\"uid:2147480001\",\"kind\":\"root\",\"node\":\"n1\"}"
+    SAYS("{\"node\":{},\"asked\":" USER "}", "uid:2147480001 (the daemon's user, at n1)", "why",
+         "n1");
+    SAYS("{\"you\":" USER "}", "uid:2147480001 (the daemon's user)", "whoami");
+#undef USER
+    SAYS("{\"node\":{},\"asked\":{\"name\":\"root\",\"kind\":\"root\"}}", "from root (root)", "why",
+         "n1");
+}
+
 Test(access, accounts_are_looked_up_by_the_command)
 {
     struct fake *f = fake_start(answer_with, "{}");
