@@ -176,7 +176,9 @@ int run_node_show(struct cli *cli)
         pairs_add(&t, "levels", text_levels(a, node));
     if (strcmp(text_field(a, node, "exposed"), "-") != 0)
         pairs_add(&t, "exposed",
-                  arena_printf(a, "services run on if all of Holdfast is killed at once: %s",
+                  arena_printf(a,
+                               "services could run twice, since they would survive if all Holdfast "
+                               "processes were killed: %s",
                                text_field(a, node, "exposed")));
     add_types(&t, a, node);
     add_gaps(&t, a, node);

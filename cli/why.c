@@ -110,7 +110,6 @@ static void tell_place(const struct story *s)
                 text_for(s->a, node));
     if (former == NULL || strcmp(text_field(s->a, former, "name"), owner) != 0)
         why_tell_trouble(s, node);
-    why_tell_exposed(s, node);
     if (candidates != NULL && candidates->len > 0) {
         fputs("  The nodes at that time:\n", s->out);
         show_candidates(s->cli, s->a, candidates, "    ");
@@ -194,6 +193,7 @@ int why_tell(struct cli *cli, const char *kind, const char *name)
         tell_group(&s);
     else
         why_tell_node(&s);
+    why_tell_exposed(&s, value_get_map(s.answer, "node"));
     return CLI_DONE;
 }
 

@@ -41,7 +41,7 @@ static const char *lapse_time(const struct story *s, const struct value *lapse)
                         text_ago(s->a, s->now_ms, ms));
 }
 
-/* " n1 lost its lease: it was not heard of for 2021 ms. It reports that its daemon or monitor was
+/* " n1 lost its lease: it was not heard of for 2021 ms. n1 reports that its daemon or monitor was
  * frozen, for 5200 ms." A node tells the reason when it comes back; if it is back and has told
  * none, it does not know the reason. */
 void why_tell_lapse(const struct story *s, const struct value *node)
@@ -61,13 +61,12 @@ void why_tell_lapse(const struct story *s, const struct value *node)
         fprintf(s->out, ": it was not heard of for %" PRIu64 " ms", unheard_ms);
     fputs(".\n", s->out);
     if (why != NULL)
-        fprintf(s->out, "  It reports that %s, for %" PRIu64 " ms.\n",
+        fprintf(s->out, "  %s reports that %s, for %" PRIu64 " ms.\n", name,
                 text_field(s->a, why, "cause_text"), ms);
     else if (back)
-        fputs("  It does not know why: all of Holdfast there, or the machine, was started anew.\n",
-              s->out);
+        fprintf(s->out, "  %s does not know why: Holdfast or the machine was restarted.\n", name);
     else if (!text_is_known(text_field(s->a, node, "trouble")))
-        fputs("  It has not said why yet.\n", s->out);
+        fprintf(s->out, "  The cause is not known: %s can report it only when it is back.\n", name);
     if (!back && text_is_known(text_field(s->a, node, "exposed")))
         fprintf(s->out,
                 "  Unless %s is off, look there: its services may have outlived Holdfast.\n", name);
@@ -78,11 +77,10 @@ void why_tell_exposed(const struct story *s, const struct value *node)
     const char *exposed = text_field(s->a, node, "exposed");
 
     if (text_is_known(exposed) && !value_is_true(node, "witness"))
-        fprintf(
-            s->out,
-            "  If every process of Holdfast on %s is killed at once, services run on there, and "
-            "may run\n  twice: %s.\n",
-            text_field(s->a, node, "name"), exposed);
+        fprintf(s->out,
+                "\n! Services on %s could run twice: they would survive if all Holdfast processes "
+                "there were killed.\n  The reason: %s.\n",
+                text_field(s->a, node, "name"), exposed);
 }
 
 /* Get a line for each thing that went wrong in the node's last fencing, as far as its events are
@@ -144,7 +142,6 @@ static void tell_node_status(const struct story *s, const struct value *node)
 
     if (value_is_true(node, "leader"))
         fputs("It leads the cluster.\n", s->out);
-    why_tell_exposed(s, node);
     if (value_is_true(node, "paused") && value_is_str(value_get(node, "cause"), "node-stopped"))
         fputs("It is off for maintenance.\n", s->out);
     if (value_is_true(node, "paused"))

@@ -63,22 +63,26 @@ static void find_data(const struct finder *f, const struct member_facts *m)
 static void find_exposed(const struct finder *f)
 {
     struct attention_names names = {0};
+    const char *reason = NULL; /* Of the first node. */
 
     for (unsigned i = 0; i < f->facts->member_count; i++) {
         const struct member_facts *m = &f->facts->members[i];
         const struct node *n = cluster_node(f->facts->cluster, m->id);
 
-        if (m->exposed != NULL && (n == NULL || !n->witness))
-            attention_names_add(&names, m->name);
+        if (m->exposed == NULL || (n != NULL && n->witness))
+            continue;
+        reason = reason != NULL ? reason : m->exposed;
+        attention_names_add(&names, m->name);
     }
     if (names.count == 0)
         return;
     struct attention_item *item = attention_add(f, ATTENTION_EXPOSED, NULL);
     item->names = names;
-    item->text = arena_printf(f->a, "services run on if all of Holdfast is killed on %s",
+    item->text = arena_printf(f->a,
+                              "services on %s could run twice, since they would survive if all "
+                              "Holdfast processes there were killed",
                               attention_names_text(f, &names));
-    item->advice =
-        arena_printf(f->a, "`holdfast why %s` tells the reason and the remedy", names.first[0]);
+    item->advice = arena_printf(f->a, "fix this on %s: %s", names.first[0], reason);
 }
 
 /* One item names all nodes that miss another one, since one broken link concerns both its ends. */

@@ -50,7 +50,7 @@ static const struct {
     [ATTENTION_GROUP_QUEUED] = {"@ waits", "@ wait"},
     [ATTENTION_FAILOVERS_USED_UP] = {"@ has no failover left", "@ have no failover left"},
     [ATTENTION_MAINTENANCE] = {"@ is in maintenance", "@ are in maintenance"},
-    [ATTENTION_EXPOSED] = {"Services could outlive Holdfast on @", NULL},
+    [ATTENTION_EXPOSED] = {"Services on @ could run twice", NULL},
     [ATTENTION_OPEN] = {"The cluster asks nobody for a key", NULL},
     [ATTENTION_LEVEL] = {"The upgrade lacks its last step", NULL},
 };

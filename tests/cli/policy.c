@@ -766,9 +766,9 @@ Test(policy, a_node_that_is_back_is_not_waited_for_to_say_why)
     char up[] = "{\"kind\":\"node\",\"node\":{\"name\":\"n1\",\"state\":\"Up\",\"lapse\":"
                 "{\"unheard_ms\":2000,\"why\":null}}}";
 
-    expect_why(down, "It has not said why yet", true);
-    expect_why(up, "It has not said why yet", false);
-    expect_why(up, "It does not know why: ", true);
+    expect_why(down, "The cause is not known: n1 can report it only when it is back", true);
+    expect_why(up, "The cause is not known", false);
+    expect_why(up, "n1 does not know why: ", true);
 }
 
 Test(policy, why_sends_to_the_former_owner_whose_services_may_run_on)
@@ -780,6 +780,18 @@ Test(policy, why_sends_to_the_former_owner_whose_services_may_run_on)
 
     expect_why(down, "Unless n1 is off, look there", true);
     expect_why(up, "Unless n1 is off", false);
+}
+
+Test(policy, why_warns_of_running_twice_after_the_story)
+{
+    char group[] = "{\"kind\":\"group\",\"former\":{\"name\":\"n1\",\"state\":\"Down\","
+                   "\"lapse\":{\"why\":null}},\"node\":{\"name\":\"n2\",\"state\":\"Up\","
+                   "\"exposed\":\"it is not root\"},\"group\":{\"name\":\"web\",\"owner\":\"n2\","
+                   "\"state\":\"Online\",\"persistent\":\"Online\"}}";
+
+    expect_why(group, "when it is back.\n\nIt is Online", true);
+    expect_why(group, "\n\n! Services on n2 could run twice: ", true);
+    expect_why(group, "\n  The reason: it is not root.\n", true);
 }
 
 Test(policy, why_says_when_a_node_lost_its_lease)
@@ -811,9 +823,9 @@ Test(policy, why_has_what_a_node_that_is_down_says_itself)
     static const char said[] = "  n2 reports now: its log waits for its disk: /data is full.\n";
 
     expect_why(node, said, true);
-    expect_why(node, "It has not said why yet", false);
+    expect_why(node, "The cause is not known", false);
     expect_why(group, said, true);
-    expect_why(group, "It has not said why yet", false);
+    expect_why(group, "The cause is not known", false);
 }
 
 /* `x` is in group test, `address` in web, `db` in test. */

@@ -35,7 +35,7 @@ def test_a_frozen_node_and_one_whose_daemon_was_dead_say_so():
         wait_for(lambda: c.json(other, "group", "show", "g")["owner"] != owner)
         told = c.json(other, "node", "show", owner)["lapse"]
         assert told["unheard_ms"] >= LEASE_MS and told["why"] is None
-        assert "has not said why yet" in c.cli(other, "why", "g").stdout
+        assert f"{owner} can report it only when" in c.cli(other, "why", "g").stdout
         c.script("thaw", owner)
         lapse = wait_lapse(c, other, owner)
         assert lapse["why"]["cause"] == "lapse-frozen", lapse

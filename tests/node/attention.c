@@ -343,9 +343,10 @@ Test(attention, a_certificate_gets_worse_under_one_key)
 
 Test(attention, one_item_names_all_exposed_nodes)
 {
-    t.members[0].exposed = t.members[2].exposed = "no namespaces";
+    t.members[0].exposed = "it is not root";
+    t.members[2].exposed = "no namespaces";
     care_expect_keys(&t, "exposed");
-    expect_advice("exposed", "if all of Holdfast is killed on a, c", "`holdfast why a`");
+    expect_advice("exposed", "services on a, c could run twice", "on a: it is not root");
     care_node(&t, A)->witness = true;
-    expect_advice("exposed", "is killed on c", "`holdfast why c`");
+    expect_advice("exposed", "services on c could run twice", "on c: no namespaces");
 }

@@ -59,8 +59,8 @@ function quarantineView({ quarantined_until_ms: untilMs, departures, departures_
 /** @type {(node: ClusterNode) => View} */
 const troubleView = ({ state, why, trouble, exposed, drain, fencing }) => [
     trouble && note('warning', prose(sentence(trouble))),
-    exposed && note('notice', h('strong', {}, 'Services could outlive Holdfast. '),
-        'If every process of Holdfast there is killed at once, they run on, and may run twice: ',
+    exposed && note('notice', h('strong', {}, 'Services could run twice. '),
+        'They would survive if all Holdfast processes on this node were killed: ',
         prose(ended(exposed)), state === 'Down' && why?.cause !== 'node-stopped' &&
         ' Unless it is off, look there now.'),
     drain === 'in-progress' && note('busy', 'It is being drained.'),
@@ -70,7 +70,7 @@ const troubleView = ({ state, why, trouble, exposed, drain, fencing }) => [
 /** @type {(node: ClusterNode) => View} */
 function lapseView({ lapse, state }) {
     const unexplained = state !== 'Down' &&
-        'It does not know why: all of Holdfast there, or the machine, was started anew.';
+        'It does not know why: Holdfast or the machine was restarted.';
 
     return lapse && h('p', {}, 'It was last lost without notice ',
         ago(lapse.down_ms || lapse.why?.stamp_ms),
