@@ -210,6 +210,9 @@ int cli_read_logs(struct cli *cli, const char *resource, const char *node, unsig
 /* If a service cannot tell when it is ready, --wait checks after a move that the service stays
  * Online for this long. */
 enum { MOVE_PROOF_MS = 1000 };
+/* Get how long a wait has checked that such a service stays Online: ", then watched for 3.0 s".
+ * `since_ms` is a time of clock_boot_ms(). */
+const char *text_watched(struct arena *a, uint64_t since_ms);
 
 /* Follow operation `operation` to its end. `begun_ms` is a reading of clock_boot_ms(). */
 int cli_wait(struct cli *cli, const struct change *change, uint64_t operation, uint64_t begun_ms);

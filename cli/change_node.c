@@ -157,6 +157,31 @@ static const char *text_staying(const struct drain *d)
     return "";
 }
 
+/* Print where the first groups went, and every group that has failed on its new node. */
+static void show_moved(const struct drain *d)
+{
+    enum { SHOWN_MAX = 20 };
+    struct arena *a = &d->cli->arena;
+    FILE *out = d->cli->io->out;
+    unsigned count = 0;
+
+    for (uint32_t i = 0; d->left != NULL && i < d->left->len; i++) {
+        const struct value *group = &d->left->items[i];
+        const char *name = text_field(a, group, "name"), *owner = text_field(a, group, "owner");
+
+        if (!is_elsewhere(d, group))
+            continue;
+        if (is_failed(group))
+            fprintf(out, "! group %s is Failed on %s: `holdfast why %s`\n", name, owner, name);
+        else if (++count <= SHOWN_MAX)
+            fprintf(out, "  group %s moved to %s and is %s\n", name, owner,
+                    text_field(a, group, "state"));
+    }
+    if (count > SHOWN_MAX)
+        fprintf(out, "  and %u more: `holdfast why %s` lists all\n", count - SHOWN_MAX,
+                d->cli->operand);
+}
+
 static int drain_ended(const struct drain *d)
 {
     struct cli *cli = d->cli;
@@ -173,15 +198,10 @@ static int drain_ended(const struct drain *d)
     }
     if (cli_has(cli, OPTION_JSON))
         return json_print_value(cli, d->node);
-    fprintf(cli->io->out, "%s: %s and drained after %s\n", d->about,
-            text_field(a, d->node, "state"), elapsed);
-    for (uint32_t i = 0; d->left != NULL && i < d->left->len; i++) {
-        const struct value *group = &d->left->items[i];
-        const char *name = text_field(a, group, "name");
-        if (is_elsewhere(d, group) && is_failed(group))
-            fprintf(cli->io->out, "! group %s is Failed on %s: `holdfast why %s`\n", name,
-                    text_field(a, group, "owner"), name);
-    }
+    fprintf(cli->io->out, "%s: %s and drained after %s%s\n", d->about,
+            text_field(a, d->node, "state"), elapsed,
+            d->needs_proof ? text_watched(a, d->rest_ms) : "");
+    show_moved(d);
     return CLI_DONE;
 }
 

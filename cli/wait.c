@@ -225,6 +225,11 @@ static void live_show(struct wait *w, struct arena *a, const struct value *objec
 
 /* ---------------------------------------------------------------- the end */
 
+const char *text_watched(struct arena *a, uint64_t since_ms)
+{
+    return arena_printf(a, ", then watched for %s", text_duration(a, clock_boot_ms() - since_ms));
+}
+
 static int end_well(const struct wait *w, struct arena *a, const struct value *object)
 {
     const struct cli *cli = w->cli;
@@ -236,9 +241,9 @@ static int end_well(const struct wait *w, struct arena *a, const struct value *o
         json_object_set_new(j, "elapsed_ms", json_integer((json_int_t)end_elapsed_ms(w)));
         return json_print(cli, j);
     }
-    fprintf(cli->io->out, "%s: %s on %s after %s\n", text_clean(a, w->about, strlen(w->about)),
+    fprintf(cli->io->out, "%s: %s on %s after %s%s\n", text_clean(a, w->about, strlen(w->about)),
             text_field(a, object, "state"), text_field(a, object, "owner"),
-            text_duration(a, end_elapsed_ms(w)));
+            text_duration(a, end_elapsed_ms(w)), w->life != 0 ? text_watched(a, w->online_ms) : "");
     return CLI_DONE;
 }
 

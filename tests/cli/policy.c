@@ -146,6 +146,7 @@ Test(policy, a_service_that_was_only_started_has_to_stay_after_a_drain)
 
     cr_expect_eq(r.status, CLI_DONE, "the node is drained: %s", r.err);
     cr_expect(strstr(r.out, "! group web is Failed on n2"), "%s", r.out);
+    cr_expect(strstr(r.out, ", then watched for "), "%s", r.out);
     run_release(&r);
     fake_stop(f);
 
@@ -154,6 +155,24 @@ Test(policy, a_service_that_was_only_started_has_to_stay_after_a_drain)
     cr_expect_null(fake_seen(f, "why.get", 1), "other services need no proof");
     run_release(&r);
     fake_stop(f);
+}
+
+Test(policy, a_drain_of_many_groups_names_the_first_ones)
+{
+    struct arena a = {0};
+    const char *groups = "";
+
+    for (unsigned i = 1; i <= 21; i++)
+        groups = arena_printf(&a, "%s%s{\"name\":\"g%u\",\"state\":\"Online\",\"owner\":\"n2\"}",
+                              groups, i == 1 ? "" : ",", i);
+    const char *all = arena_printf(&a, "{\"groups\":[%s]}", groups), *looks[] = {all, all, all};
+    struct fake *f = fake_start(drained, looks);
+    struct run r = RUN(f, "node", "pause", "n1", "--drain", "--wait");
+
+    cr_expect(strstr(r.out, "g20 moved to n2 and is Online\n  and 1 more: "), "%s", r.out);
+    run_release(&r);
+    fake_stop(f);
+    arena_release(&a);
 }
 
 Test(policy, waiting_for_a_drain_ends_when_the_groups_have_started_elsewhere)
@@ -167,7 +186,9 @@ Test(policy, waiting_for_a_drain_ends_when_the_groups_have_started_elsewhere)
 
     cr_expect_eq(r.status, CLI_DONE, "%s", r.err);
     cr_expect_not_null(fake_seen(f, "why.get", 2));
-    cr_expect_null(strstr(r.out, "web"), "%s", r.out);
+    cr_expect(strstr(r.out, "\n  group web moved to n2 and is Online\n"), "%s", r.out);
+    cr_expect_null(strstr(r.out, "stays"), "%s", r.out);
+    cr_expect_null(strstr(r.out, "watched"), "%s", r.out);
     run_release(&r);
     fake_stop(f);
 

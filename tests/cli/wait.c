@@ -354,12 +354,14 @@ Test(wait, a_service_that_was_only_started_has_to_stay)
     r = RUN(f, "group", "online", "g", "--wait");
     cr_expect_eq(r.status, CLI_DONE, "%s", r.err);
     cr_expect_not_null(fake_seen(f, "group.get", 3));
+    cr_expect(strstr(r.out, ", then watched for "), "%s", r.out);
     run_release(&r);
     fake_stop(f);
     f = fake_start(tell, &ran_before);
     r = RUN(f, "group", "online", "g", "--wait");
     cr_expect_eq(r.status, CLI_DONE, "%s", r.err);
     cr_expect_null(fake_seen(f, "group.get", 1), "it has been there for long");
+    cr_expect_null(strstr(r.out, "watched"), "%s", r.out);
     run_release(&r);
     fake_stop(f);
 }
