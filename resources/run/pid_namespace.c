@@ -468,6 +468,12 @@ static uint32_t check_machine(char *why, size_t size)
     }
     if (shared)
         return 0;
+    if (geteuid() != 0) {
+        snprintf(why, size,
+                 "holdfastd does not run as root, and this machine's mounts are private: run "
+                 "holdfastd as root, and services with User, after `mount --make-rshared /`");
+        return ERROR_NOT_SUPPORTED;
+    }
     snprintf(why, size,
              "this machine's mounts are private, so it would not see what a service in a namespace "
              "mounts: run `mount --make-rshared /` before holdfastd starts, as systemd does");

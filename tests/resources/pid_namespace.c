@@ -237,6 +237,21 @@ Test(pid_namespace, a_service_that_gets_no_new_one_fails_and_says_why)
     world_teardown(&w);
 }
 
+/* Shared mounts alone would not help. */
+Test(pid_namespace, an_ordinary_user_with_private_mounts_is_told_that_root_is_needed)
+{
+    struct pid_namespace *space = NULL;
+    char why[400] = "";
+
+    if (geteuid() != 0 || !world_share_mounts() ||
+        mount(NULL, "/", NULL, MS_REC | MS_PRIVATE, NULL) != 0)
+        cr_skip_test("needs root and mounts of its own");
+    cr_assert_eq(seteuid(65534), 0);
+    cr_expect_eq(pid_namespace_open("/nowhere", -1, &space, why, sizeof why), ERROR_NOT_SUPPORTED);
+    cr_assert_eq(seteuid(0), 0);
+    cr_expect_not_null(strstr(why, "run holdfastd as root"), "%s", why);
+}
+
 /* Not "run holdfastd as root". */
 Test(pid_namespace, a_lack_of_files_is_not_taken_for_a_lack_of_rights)
 {
