@@ -778,7 +778,7 @@ model:
 	@nice -n 10 scripts/model $(ONLY)
 
 # ---- upgrades
-# Nodes of the last release beside today's, which scripts/released builds from the history.
+# Nodes of 0.1.0 (level 2) beside today's, which scripts/released builds from the history.
 .PHONY: upgrade
 upgrade:
 	@scripts/deps --check --test-all

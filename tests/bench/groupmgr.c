@@ -19,7 +19,7 @@
 #include "node/stories/chronicle.h"
 
 enum { NODES = 64, GROUPS = 8000, RESOURCES = 5, SAMPLES = 2000, STEP_MS = 1 };
-/* Bounds of measure_drains(): for --check, and for --drains, which `make test` runs. */
+/* Bounds of measure_drains(): for --check, and for --drains, which `make test-all` runs. */
 enum { DRAIN_RATIO_MAX_QUIET = 4, DRAIN_RATIO_MAX_BUSY = 8 };
 
 struct bench {

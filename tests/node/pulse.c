@@ -7,6 +7,7 @@
 #include "base/error.h"
 #include "consensus/consensus_private.h"
 #include "net/msgpack.h"
+#include "tests/in_time.h"
 #include "tests/node/world.h"
 
 TestSuite(pulse, .timeout = 90);
@@ -425,7 +426,7 @@ Test(pulse, a_silent_node_is_declared_down_when_its_lease_has_run_out_and_not_a_
         n = cluster_node(replica_cluster(w.replica), 2);
     } while (n == NULL || n->state != NODE_DOWN);
     cr_assert_gt(clock_boot_ms() - began_ms, 8080, "not before");
-    cr_assert_lt(clock_boot_ms() - began_ms, 11800, "and not with the pulse after that");
+    cr_assert(in_time(began_ms, 11800), "and not with the pulse after that");
     world_teardown(&w);
 }
 
@@ -491,7 +492,7 @@ Test(pulse, a_leader_that_has_just_started_renews_at_once_who_was_not_heard_of)
     uint64_t began = clock_boot_ms();
     world_renew(&w, 2, 1000 + 2 * LONG_PULSE_MS);
     RUN_UNTIL(&w, renewed(&w, 2) > 1000);
-    cr_assert_lt(clock_boot_ms() - began, SOON_MS, "not with the next pulse");
+    cr_assert(in_time(began, SOON_MS), "not with the next pulse");
     world_teardown(&w);
 }
 
@@ -504,7 +505,7 @@ Test(pulse, a_leader_renews_at_once_who_is_late_while_a_pulse_is_under_way)
     world_renew(&w, 2, 1000 + 2 * LONG_PULSE_MS);
     world_renew(&w, 3, 1000 + 2 * LONG_PULSE_MS); /* That pulse is in the log already. */
     RUN_UNTIL(&w, renewed(&w, 3) > 1000);
-    cr_assert_lt(clock_boot_ms() - began, SOON_MS, "not with the next pulse");
+    cr_assert(in_time(began, SOON_MS), "not with the next pulse");
     world_teardown(&w);
 }
 
@@ -525,7 +526,7 @@ Test(pulse, a_leader_that_has_just_started_renews_its_own_lease_at_once)
     unsigned leases = w.leases;
     pulse_join(w.pulse, incarnation);
     RUN_UNTIL(&w, w.joined > 1);
-    cr_assert_lt(clock_boot_ms() - began, SOON_MS, "not with the next pulse");
+    cr_assert(in_time(began, SOON_MS), "not with the next pulse");
     cr_assert_gt(w.leases_at_join, leases, "and before it has joined");
     cr_assert_gt(w.deadline_ms, old);
     cr_assert_eq(w.lost, 0);
