@@ -6,13 +6,13 @@
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <sys/pidfd.h>
 #include <sys/prctl.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
 #include "base/clock.h"
+#include "base/pidfd.h"
 #include "resources/driver/driver.h"
 #include "resources/driver/secrets.h"
 #include "resources/run/exec.h"
@@ -52,7 +52,7 @@ int program_become(const struct program *p)
 /* Return whether the child has ended by `end_ms`. */
 static bool ends_by(pid_t child, uint64_t end_ms)
 {
-    struct pollfd process = {.fd = pidfd_open(child, 0), .events = POLLIN};
+    struct pollfd process = {.fd = pidfd_of(child), .events = POLLIN};
     bool ended = false;
     uint64_t now_ms;
 

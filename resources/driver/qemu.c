@@ -8,9 +8,9 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/ioctl.h>
-#include <sys/pidfd.h>
 #include <unistd.h>
 
+#include "base/pidfd.h"
 #include "resources/run/hold_process.h"
 
 enum { TERM_MS = 2000, KILL_MS = 5000, REAP_MS = 300, REAP_STEP_MS = 10 };
@@ -120,10 +120,10 @@ bool qemu_has_ended(const struct qemu *q, uint32_t limit_ms)
 
 bool qemu_turn_off(const struct qemu *q)
 {
-    pidfd_send_signal(q->fd, SIGTERM, NULL, 0);
+    pidfd_kill(q->fd, SIGTERM);
     if (qemu_has_ended(q, TERM_MS))
         return true;
-    pidfd_send_signal(q->fd, SIGKILL, NULL, 0);
+    pidfd_kill(q->fd, SIGKILL);
     return qemu_has_ended(q, KILL_MS);
 }
 

@@ -9,11 +9,11 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/ioctl.h>
-#include <sys/pidfd.h>
 #include <sys/stat.h>
 #include <sys/sysmacros.h>
 #include <unistd.h>
 
+#include "base/pidfd.h"
 #include "resources/run/realtime.h"
 #include "resources/run/tree.h"
 
@@ -89,8 +89,8 @@ static bool is_bound_there(const struct search *s, uint64_t inode)
 /* Return whether the socket with the descriptor `number` is known to be bound on another mount. */
 static bool is_bound_elsewhere(const struct search *s, const char *number)
 {
-    int process = pidfd_open(s->pid, 0);
-    int copy = process < 0 ? -1 : pidfd_getfd(process, (int)strtol(number, NULL, 10), 0);
+    int process = pidfd_of(s->pid);
+    int copy = process < 0 ? -1 : pidfd_copy_fd(process, (int)strtol(number, NULL, 10));
     int file = copy < 0 ? -1 : ioctl(copy, SIOCUNIXFILE);
     const int opened[] = {process, copy, file};
     char link[32];
@@ -246,7 +246,7 @@ struct mount_users mount_users_signal(const struct mount_table *mounts, dev_t de
         if (uses && is_spared(pid)) {
             users.spared = pid;
         } else if (uses) {
-            pidfd_send_signal(process, signal, NULL, 0);
+            pidfd_kill(process, signal);
             if (signal == SIGKILL)
                 realtime_hasten(pid);
             users.one = pid;

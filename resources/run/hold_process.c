@@ -6,9 +6,9 @@
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <sys/pidfd.h>
 #include <unistd.h>
 
+#include "base/pidfd.h"
 #include "resources/run/cgroup.h"
 
 /* Read the beginning of a file as a text; false with errno. */
@@ -62,7 +62,7 @@ bool hold_process_init(struct hold *ret, pid_t pid)
  * compared. */
 int hold_process_open(const struct hold *hold)
 {
-    int fd = pidfd_open(hold->process.pid, 0), error = ESRCH;
+    int fd = pidfd_of(hold->process.pid), error = ESRCH;
     uint64_t ticks;
 
     if (fd < 0) {
@@ -86,7 +86,7 @@ bool hold_process_end(const struct hold *hold)
 
     if (process.fd < 0)
         return errno == ESRCH;
-    pidfd_send_signal(process.fd, SIGKILL, NULL, 0);
+    pidfd_kill(process.fd, SIGKILL);
     ended = poll(&process, 1, 0) == 1;
     close(process.fd);
     return ended;

@@ -1,11 +1,11 @@
 /* The driver of "docker" and "podman". It needs the engine to start a container, but neither to
  * watch nor to stop it: custody.h says how the container is held. */
 #include <errno.h>
-#include <sys/pidfd.h>
 #include <unistd.h>
 
 #include "base/clock.h"
 #include "base/error.h"
+#include "base/pidfd.h"
 #include "resources/driver/secrets.h"
 #include "resources/run/hold_process.h"
 #include "resources/types/container/custody.h"
@@ -124,7 +124,7 @@ static bool stop(struct driver *d, uint32_t limit_ms)
     int fd = holds_find(d->holds, HOLD_PROCESS, &process) ? hold_process_open(&process) : -1;
 
     if (fd >= 0) {
-        pidfd_send_signal(fd, facts.stop_signal, NULL, 0);
+        pidfd_kill(fd, facts.stop_signal);
         close(fd);
     }
     driver_progress(limit_ms, "the container to stop after signal %d", (int)facts.stop_signal);

@@ -4,12 +4,12 @@
 #include <errno.h>
 #include <poll.h>
 #include <stdio.h>
-#include <sys/pidfd.h>
 #include <systemd/sd-daemon.h>
 #include <unistd.h>
 
 #include "base/clock.h"
 #include "base/error.h"
+#include "base/pidfd.h"
 #include "resources/driver/secrets.h"
 #include "resources/types/systemd/gate.h"
 #include "resources/types/systemd/refusal.h"
@@ -85,7 +85,7 @@ static void follow(struct driver *d, const struct service *s)
     forget_main_process();
     seen.pid = s->main_pid;
     driver_tell_pid((pid_t)seen.pid);
-    seen.pid_fd = seen.pid != 0 ? pidfd_open((pid_t)seen.pid, 0) : -1;
+    seen.pid_fd = seen.pid != 0 ? pidfd_of((pid_t)seen.pid) : -1;
     if (seen.pid_fd >= 0)
         driver_watch(seen.pid_fd);
 }
