@@ -168,7 +168,7 @@ static size_t utf8_len(const uint8_t *at, size_t len, enum proplist_width from)
     while (len > 0) {
         size_t used = proplist_char_decode(at, len, from, &code);
         assert(used > 0);
-        total += utf8_encode(code, encoded);
+        total += utf8_encode_one(code, encoded);
         at += used;
         len -= used;
     }
@@ -189,7 +189,8 @@ char *proplist_text_to_utf8(const void *s, size_t len, enum proplist_width from,
     end = text;
     while (len > 0) {
         size_t used = proplist_char_decode(at, len, from, &code);
-        end += utf8_encode(code, end);
+        assert(used > 0);
+        end += utf8_encode_one(code, end);
         at += used;
         len -= used;
     }

@@ -53,7 +53,7 @@ bool utf8_is_valid(const char *s, size_t len)
     return true;
 }
 
-size_t utf8_encode(uint32_t code, char out[4])
+size_t utf8_encode_one(uint32_t code, char out[4])
 {
     size_t len = code < 0x80 ? 1 : code < 0x800 ? 2 : code < 0x10000 ? 3 : 4;
     static const uint8_t mark[] = {0, 0, 0xC0, 0xE0, 0xF0};

@@ -17,8 +17,8 @@ bool utf8_is_valid(const char *s, size_t len);
 /* Decode one code point. Returns how many bytes it takes; 0 if they are invalid or `len` is 0. */
 size_t utf8_decode(const char *s, size_t len, uint32_t *ret);
 /* Encode a code point (no surrogate, at most U+10FFFF) into `out`; returns
- * the bytes written. */
-size_t utf8_encode(uint32_t code, char out[4]);
+ * the bytes written. The name utf8_encode is taken by the static archive of Jansson. */
+size_t utf8_encode_one(uint32_t code, char out[4]);
 
 /* True for a valid name of a group, resource, node or property: UTF-8 of at most NAME_BYTES_MAX
  * bytes, without control characters, and not only blanks. NULL is not valid. */

@@ -92,7 +92,7 @@ static bool scan_code_point(struct toml_scanner *s, unsigned digits, struct byte
     if (digits > 0 || code == 0 || code > 0x10FFFF || (code >= 0xD800 && code <= 0xDFFF))
         return toml_refuse(s, "the digits after \\u or \\U name no character",
                            "write the character itself, or \\\\ for a backslash");
-    bytes_append(text, encoded, utf8_encode(code, encoded));
+    bytes_append(text, encoded, utf8_encode_one(code, encoded));
     return true;
 }
 

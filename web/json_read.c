@@ -81,7 +81,7 @@ static bool read_escape(struct reader *r)
             return fail(r, "a surrogate lacks its other half");
         code = 0x10000 + ((code - 0xD800) << 10) + (low - 0xDC00);
     }
-    bytes_append(&r->text, utf8, utf8_encode(code, utf8));
+    bytes_append(&r->text, utf8, utf8_encode_one(code, utf8));
     return true;
 }
 

@@ -173,7 +173,7 @@ static bool type(struct screen *s, uint32_t key)
     } else if (key < ' ' || key >= KEY_UNKNOWN) {
         return false;
     } else if (len + 4 < sizeof s->find) {
-        len += utf8_encode(key, s->find + len);
+        len += utf8_encode_one(key, s->find + len);
     }
     s->find[len] = '\0';
     forget_place(s);

@@ -19,7 +19,7 @@ Test(proplist_text, every_code_point_survives_both_widths)
         size_t len;
         if (want >= 0xD800 && want <= 0xDFFF)
             continue;
-        len = utf8_encode(want, utf8);
+        len = utf8_encode_one(want, utf8);
         bytes_clear(&wide);
         bytes_clear(&other);
         cr_assert(proplist_text_from_utf8(utf8, len, PROPLIST_UTF16, &wide));

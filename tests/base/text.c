@@ -53,7 +53,7 @@ Test(text, every_code_point_survives_encoding)
         size_t len;
         if (code >= 0xD800 && code <= 0xDFFF)
             continue;
-        len = utf8_encode(code, out);
+        len = utf8_encode_one(code, out);
         cr_assert_eq(utf8_decode(out, len, &back), len, "U+%04X", code);
         cr_assert_eq(back, code, "U+%04X", code);
         cr_assert_eq(utf8_decode(out, len - 1, &back), 0, "U+%04X", code);
