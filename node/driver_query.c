@@ -14,6 +14,7 @@ struct driver_query {
     struct errand *errand;
     struct bytes printed[STREAMS];
     char why[300]; /* "": no fault so far. */
+    int status;
     driver_answer done;
     void *data;
 };
@@ -44,6 +45,7 @@ static void on_done(int end, void *data)
 {
     struct driver_query *q = data;
 
+    q->status = end;
     if (end == ERRAND_TIMED_OUT)
         note_fault(q, "its driver did not answer in time");
     else if (end != 0)
@@ -86,6 +88,11 @@ struct driver_query *driver_query_start(uv_loop_t *loop, const char *program, co
     if (rc != 0)
         snprintf(q->why, sizeof q->why, "its driver cannot be run: %s", uv_strerror(rc));
     return q;
+}
+
+int driver_query_status(const struct driver_query *q)
+{
+    return q->status;
 }
 
 void driver_query_abort(struct driver_query *q)

@@ -1,6 +1,6 @@
-/* Asks the driver of a family of types a question: runs it with `list` or `describe NAME`, and
- * collects what it prints. The driver has a session of its own, which is killed when the driver has
- * ended or its time is over. Loop thread; the loop never waits for the driver. */
+/* Asks a driver a question: runs it with `probe` or, for a family of types, `list` or `describe
+ * NAME`, and collects what it prints. The driver has a session of its own, which is killed when the
+ * driver has ended or its time is over. Loop thread; the loop never waits for the driver. */
 #ifndef HOLDFAST_NODE_DRIVER_QUERY_H
 #define HOLDFAST_NODE_DRIVER_QUERY_H
 
@@ -19,6 +19,8 @@ typedef void (*driver_answer)(const struct bytes *output, const char *why, void 
 struct driver_query *driver_query_start(uv_loop_t *loop, const char *program, const char *verb,
                                         const char *name, unsigned limit_ms, driver_answer done,
                                         void *data);
+/* Get the driver's exit status; negative if it did not exit normally. Only during `done`. */
+int driver_query_status(const struct driver_query *q);
 /* Kill the driver now. `done` is still called, once the loop has run. */
 void driver_query_abort(struct driver_query *q);
 

@@ -3,6 +3,7 @@
 #include <dirent.h>
 #include <fcntl.h>
 #include <stdlib.h>
+#include <sys/param.h>
 #include <sys/stat.h>
 #include <unistd.h>
 #include <utlist.h>
@@ -18,15 +19,30 @@ enum {
     LOOK_EVERY_MS = 3000,
     LIST_MS = 10000,
     LIST_AGAIN_MS = 30000, /* After a list that failed, although no file has changed. */
+    PROBE_MS = 10000,
+    /* A probe that failed is repeated although no file has changed, after pauses that double. */
+    PROBE_AGAIN_MS = 3000,
+    PROBE_AGAIN_MS_MAX = 3600000,
     DESCRIBE_MS = 25000,
     DESCRIBING_MAX = 4, /* Drivers that describe at the same time. */
     FOLDER_DEPTH = 3,
+};
+
+/* Exit statuses of the dynamic loader: a library or symbol is missing; a version is missing. */
+enum { LOADER_FAILED = 127, LOADER_LACKS_VERSION = 1 };
+
+/* Whether the driver of a type can load its shared libraries. */
+struct probe {
+    uint64_t stamp; /* The driver's stamp when it was last probed. */
+    bool cannot_load;
+    uint64_t pause_ms, again_ms; /* 0 after a success. */
 };
 
 /* Results of one look. */
 struct findings {
     struct arena arena;
     const char **programs; /* The driver of each type; NULL: it has none, or that is missing. */
+    uint64_t *stamps;      /* Of each driver: changes with its file and the installed libraries. */
     uint64_t stamp;        /* Changes with the files that decide which types there are. */
     const char **names;    /* Room for NODE_TYPES_MAX. */
     struct type_set set;
@@ -46,8 +62,9 @@ struct installed {
     uv_timer_t timer;
     uv_work_t work;
     struct findings known, next;
+    struct probe *probes;       /* One for each type. */
     unsigned position;          /* Of the type that the look has come to. */
-    struct driver_query *query; /* The list under way, or NULL. */
+    struct driver_query *query; /* The probe or list under way, or NULL. */
     uint64_t looks, looks_wanted;
     uint64_t failed_stamp, failed_ms;
     bool looking, closing;
@@ -83,17 +100,31 @@ static uint64_t folder_stamp(int parent, const char *name, unsigned depth)
     return stamp;
 }
 
+/* Get a number that changes when the file at `path` is replaced or written to. */
+static uint64_t file_stamp(const char *path)
+{
+    struct stat s;
+
+    if (stat(path, &s) != 0)
+        return 0;
+    uint64_t facts[] = {s.st_ino, (uint64_t)s.st_ctim.tv_sec, (uint64_t)s.st_ctim.tv_nsec};
+    return digest_bytes(facts, sizeof facts);
+}
+
 static void find_files(uv_work_t *work)
 {
     struct findings *f = &((struct installed *)work->data)->next;
+    /* Package managers run ldconfig whenever they install or remove a library. */
+    uint64_t libraries = file_stamp("/etc/ld.so.cache");
 
+    f->stamps = arena_alloc(&f->arena, type_count() * sizeof *f->stamps);
     f->programs = arena_alloc(&f->arena, type_count() * sizeof *f->programs);
     f->stamp = 1;
     for (unsigned k = 0; k < type_count(); k++) {
         const struct type *t = type_at(k);
 
         f->programs[k] = t->driver != NULL ? driver_program(t->driver, &f->arena) : NULL;
-        f->stamp = 3 * f->stamp + (f->programs[k] != NULL);
+        f->stamps[k] = f->programs[k] != NULL ? file_stamp(f->programs[k]) + libraries : 0;
         if (f->programs[k] != NULL && t->members_folder != NULL)
             f->stamp += folder_stamp(AT_FDCWD, t->members_folder(), FOLDER_DEPTH);
     }
@@ -102,6 +133,7 @@ static void find_files(uv_work_t *work)
 /* ---------------------------------------------------------------------- looking */
 
 static void look_begin(struct installed *i);
+static void probe_next(struct installed *i);
 static void list_next(struct installed *i);
 
 static void findings_release(struct findings *f)
@@ -192,11 +224,14 @@ static void list_next(struct installed *i)
     look_end(i);
 }
 
-static void on_files_found(uv_work_t *work, int status)
+static void list_if_changed(struct installed *i)
 {
-    struct installed *i = work->data;
-
-    if (status != 0 || i->closing || i->next.stamp == i->known.stamp ||
+    for (unsigned k = 0; k < type_count(); k++) {
+        if (i->probes[k].cannot_load)
+            i->next.programs[k] = NULL;
+        i->next.stamp = 3 * i->next.stamp + (i->next.programs[k] != NULL);
+    }
+    if (i->next.stamp == i->known.stamp ||
         (i->next.stamp == i->failed_stamp && clock_boot_ms() < i->failed_ms + LIST_AGAIN_MS)) {
         look_end(i);
         return;
@@ -204,6 +239,68 @@ static void on_files_found(uv_work_t *work, int status)
     i->next.names = arena_alloc(&i->next.arena, NODE_TYPES_MAX * sizeof *i->next.names);
     i->position = 0;
     list_next(i);
+}
+
+/* A probe that timed out or could not be started changes nothing: load must not cost a node its
+ * types. */
+static void on_probed(const struct bytes *output, const char *why, void *data)
+{
+    struct installed *i = data;
+    const struct type *t = type_at(i->position);
+    struct probe *p = &i->probes[i->position++];
+    int status = driver_query_status(i->query);
+
+    (void)output;
+    i->query = NULL;
+    if (i->closing) {
+        look_end(i);
+        return;
+    }
+    if (status == 0) {
+        if (p->cannot_load)
+            log_info("types", "the type %s is available: its driver starts now", t->name);
+        *p = (struct probe){.stamp = p->stamp};
+    } else {
+        if (!p->cannot_load && (status == LOADER_FAILED || status == LOADER_LACKS_VERSION)) {
+            p->cannot_load = true;
+            log_warn("types",
+                     "the type %s is missing on this node, because its driver cannot start: %s. "
+                     "To use the type, install that library",
+                     t->name, why);
+        }
+        p->pause_ms = MIN(MAX(2 * p->pause_ms, PROBE_AGAIN_MS), PROBE_AGAIN_MS_MAX);
+        p->again_ms = clock_boot_ms() + p->pause_ms;
+    }
+    probe_next(i);
+}
+
+static void probe_next(struct installed *i)
+{
+    for (; i->position < type_count(); i->position++) {
+        const char *program = i->next.programs[i->position];
+        uint64_t stamp = i->next.stamps[i->position];
+        struct probe *p = &i->probes[i->position];
+        bool is_due = p->again_ms != 0 && clock_boot_ms() >= p->again_ms;
+
+        if (program == NULL || (p->stamp == stamp && !is_due))
+            continue;
+        p->stamp = stamp;
+        i->query = driver_query_start(i->loop, program, "probe", NULL, PROBE_MS, on_probed, i);
+        return;
+    }
+    list_if_changed(i);
+}
+
+static void on_files_found(uv_work_t *work, int status)
+{
+    struct installed *i = work->data;
+
+    if (status != 0 || i->closing) {
+        look_end(i);
+        return;
+    }
+    i->position = 0;
+    probe_next(i);
 }
 
 static void look_begin(struct installed *i)
@@ -318,6 +415,7 @@ struct installed *installed_open(uv_loop_t *loop, void (*looked)(void *data), vo
     struct installed *i = xcalloc(1, sizeof *i);
 
     i->loop = loop;
+    i->probes = xcalloc(type_count(), sizeof *i->probes);
     i->looked = looked;
     i->data = data;
     i->work.data = i;
@@ -341,5 +439,6 @@ void installed_close(struct installed *i)
 void installed_free(struct installed *i)
 {
     findings_release(&i->known);
+    free(i->probes);
     free(i);
 }

@@ -1,5 +1,6 @@
 /* Finds the resource types that are installed on this machine: the types of the monitor, those
- * whose driver is there, and the members of each family, as its driver lists them.
+ * whose driver is there and can load its shared libraries, and the members of each family, as its
+ * driver lists them.
  *
  * Every few seconds a thread of the pool looks whether any of the files have changed. Only then is
  * a driver run, since starting a program from a large daemon holds up its loop. No agent is run

@@ -377,6 +377,9 @@ int driver_main(int argc, char **argv, const struct driver_ops *ops)
     bool serves = argc >= 2 && strcmp(argv[1], "serve") == 0;
     bool controls = argc >= 2 && strcmp(argv[1], "control") == 0 && ops->control != NULL;
 
+    /* holdfastd asks whether the dynamic loader gets this far: node/installed.c. */
+    if (argc == 2 && strcmp(argv[1], "probe") == 0)
+        _exit(0);
     if (!serves && !controls && (argc < 2 || strcmp(argv[1], "clean-up") != 0)) {
         if (ops->command != NULL && argc >= 2)
             return ops->command(argc, argv);
