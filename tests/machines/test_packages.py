@@ -84,7 +84,8 @@ def test_from_installation_to_purge(package: pathlib.Path, later: pathlib.Path) 
         wait_for(lambda: is_online(n1, "work"), "it runs elsewhere")
         assert owner.path("/var/lib/holdfast/raft").exists() and owner.path(CONFIG).exists()
         owner.run("dpkg", "--purge", "holdfast")
-        for gone in ("/var/lib/holdfast", "/etc/holdfast", "/lib/systemd/system/holdfastd.service",
+        for gone in ("/var/lib/holdfast", "/etc/holdfast",
+                     "/usr/lib/systemd/system/holdfastd.service",
                      "/etc/systemd/system/multi-user.target.wants/holdfastd.service",
                      "/etc/systemd/system/holdfastd.service.wants/holdfast-web.service",
                      "/var/lib/holdfast-web"):
@@ -102,6 +103,28 @@ def test_an_upgrade_keeps_the_daemon_if_no_new_one_could_start(package: pathlib.
         assert done.returncode == 0 and '"mistyped"' in done.stderr
         n1.run("systemctl", "stop", "holdfastd")
         assert "systemctl status holdfastd" in n1.try_run("holdfast", "cluster", "status").stderr
+
+
+def test_an_upgrade_moves_the_units_from_lib_to_usr(package: pathlib.Path) -> None:
+    """The package of 0.1.0 has the units below /lib, which is a link to /usr/lib."""
+    with site(1) as (n1,):
+        n1.path("/root/new.deb").write_bytes(package.read_bytes())
+        assert " ./lib/" not in n1.run("dpkg-deb", "--contents", "/root/new.deb")
+        n1.run("sh", "-ec", """cd /root
+            dpkg-deb --raw-extract new.deb old
+            mkdir old/lib; mv old/usr/lib/systemd old/lib
+            sed -i 's| usr/lib/systemd| lib/systemd|' old/DEBIAN/md5sums
+            sed -i 's/^Version: .*/Version: 0.1.0/' old/DEBIAN/control
+            dpkg-deb -Znone --build old old.deb; dpkg --install old.deb""")
+        n1.run("holdfast", "cluster", "create")
+        daemon = daemon_of(n1)
+        n1.run("dpkg", "--install", "/root/new.deb")
+        assert n1.run("dpkg", "--verify", "holdfast").count("systemd") == 0
+        wait_for(lambda: daemon_of(n1) not in (0, daemon), "the daemon is replaced")
+        n1.reboot()
+        wait_for(lambda: are_up(n1, 1), "the unit is still enabled")
+        n1.run("dpkg", "--purge", "holdfast")
+        assert n1.run("find", "/etc/systemd", "/usr/lib/systemd", "-name", "holdfast*") == ""
 
 
 def is_ready(machine: Machine) -> bool:
