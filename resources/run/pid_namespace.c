@@ -27,6 +27,15 @@
 #include "resources/run/realtime.h"
 #include "resources/run/self.h"
 
+/* <sys/mount.h> has these only from glibc 2.36 on, and <linux/mount.h> can clash with it. */
+#ifndef OPEN_TREE_CLONE
+#define OPEN_TREE_CLONE 1
+#define OPEN_TREE_CLOEXEC O_CLOEXEC
+#endif
+#ifndef MOVE_MOUNT_F_EMPTY_PATH
+#define MOVE_MOUNT_F_EMPTY_PATH 4
+#endif
+
 enum {
     RESERVED_PIDS = 300,   /* After the highest process id, Linux goes on with this one. */
     NUMBERS_LEAST = 32768, /* Assumed pid_max if it cannot be read. */
