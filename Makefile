@@ -421,8 +421,10 @@ MANDIR     = $(PREFIX)/share/man
 COMPLETION = $(PREFIX)/share/bash-completion/completions
 SAMPLE     = $(PREFIX)/share/holdfast/holdfast.conf
 MONITORING = $(notdir $(wildcard monitoring/*))
+PAMFILE    = $(if $(wildcard /etc/pam.d/password-auth),packaging/pam/rhel,$(if \
+    $(wildcard /etc/zypp),packaging/pam/suse,scripts/holdfast.pam))
 DOCDIR     = $(PREFIX)/share/doc/holdfast
-DOCS       = README.md $(wildcard CHANGELOG.md) LICENSE LICENSE.GPL $(shell find docs -type f)
+DOCS       = README.md CHANGELOG.md LICENSE LICENSE.GPL $(shell find docs -type f)
 HEADERS    = $(sort $(wildcard clusapi/include/*.[hH]) $(SPELLINGS))
 # The directory below PREFIX in which Python looks for packages, or else the customary one.
 PYTHONDIR  = $(eval PYTHONDIR := $(shell /usr/bin/python3 -c 'import site, sys; \
@@ -499,7 +501,7 @@ install-files: install-programs install-faults install-python install-docs manua
 	$(call to,644,scripts/holdfast-web-login.socket,$(UNITDIR)/holdfast-web-login.socket)
 	sed -e 's|@libexecdir@|$(PREFIX)/lib/holdfast|' scripts/holdfast-web-login@.service.in \
 	    > $(DESTDIR)$(UNITDIR)/holdfast-web-login@.service
-	$(call to,644,scripts/holdfast.pam,$(PREFIX)/lib/pam.d/holdfast)
+	$(call to,644,$(PAMFILE),$(PREFIX)/lib/pam.d/holdfast)
 	$(call to,644,packaging/holdfast.sysusers,$(PREFIX)/lib/sysusers.d/holdfast.conf)
 	$(call to,644,$(BUILD)/manuals/holdfast-web.8,$(MANDIR)/man8/holdfast-web.8)
 	$(call to,644,$(BUILD)/manuals/holdfast.1,$(MANDIR)/man1/holdfast.1)
