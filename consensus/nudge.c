@@ -7,7 +7,7 @@
 
 #include "base/memory.h"
 #include "consensus/guard.h"
-#include "net/timer.h"
+#include "net/loop_timer.h"
 
 enum {
     NUDGE_MS = 2,      /* Delay: under load, new entries tell the commit index sooner. */
@@ -27,7 +27,7 @@ struct told {
 struct nudge {
     struct raft *raft;
     struct guard *guard;
-    struct timer timer;
+    struct loop_timer timer;
     struct told peers[PEERS_MAX];
     unsigned peer_count;
     raft_index commit; /* Commit index in the last turn of the loop. */
@@ -113,7 +113,7 @@ static void on_timer(void *data)
         for (unsigned i = 0; i < n->peer_count; i++)
             all = tell(n, &n->peers[i]) && all;
     if (!all && ++n->attempts < ATTEMPTS_MAX)
-        timer_start(&n->timer, on_timer, NUDGE_MS, 0);
+        loop_timer_start(&n->timer, on_timer, NUDGE_MS, 0);
 }
 
 void nudge_on_turn(struct nudge *n)
@@ -124,8 +124,8 @@ void nudge_on_turn(struct nudge *n)
         return;
     n->commit = commit;
     n->attempts = 0;
-    if (raft_state(n->raft) == RAFT_LEADER && !timer_is_pending(&n->timer))
-        timer_start(&n->timer, on_timer, NUDGE_MS, 0);
+    if (raft_state(n->raft) == RAFT_LEADER && !loop_timer_is_pending(&n->timer))
+        loop_timer_start(&n->timer, on_timer, NUDGE_MS, 0);
 }
 
 struct nudge *nudge_open(uv_loop_t *loop, struct raft *raft, struct guard *guard)
@@ -134,7 +134,7 @@ struct nudge *nudge_open(uv_loop_t *loop, struct raft *raft, struct guard *guard
 
     n->raft = raft;
     n->guard = guard;
-    timer_init(&n->timer, loop, n);
+    loop_timer_init(&n->timer, loop, n);
     guard_on_send(guard, on_sent, n);
     return n;
 }

@@ -289,7 +289,7 @@ struct rpc_gate *rpc_gate_open(const struct rpc_gate_config *config)
 
     g->config = *config;
     gate_turn_init(g);
-    timer_init(&g->sweep, config->loop, g);
+    loop_timer_init(&g->sweep, config->loop, g);
     uv_unref((uv_handle_t *)&g->sweep.handle);
     g->handles_open = 4;
     return g;

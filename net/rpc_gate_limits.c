@@ -257,7 +257,7 @@ static void on_sweep(void *data)
             for (struct rpc_conn *c = s->conns; c != NULL; c = c->seat.next)
                 conn_age(c, ms);
     if (gate_conn_count(g) == 0 && g->ended_lately == 0)
-        timer_stop(&g->sweep);
+        loop_timer_stop(&g->sweep);
     gate_note_relief(g);
 }
 
@@ -267,10 +267,10 @@ void gate_sweep_start(struct rpc_gate *g)
     const unsigned limits_ms[] = {l->message_ms, l->stranger_ms, l->unread_ms, l->idle_ms};
     unsigned ms = SWEEP_MS_MAX;
 
-    if (timer_is_pending(&g->sweep))
+    if (loop_timer_is_pending(&g->sweep))
         return;
     for (size_t i = 0; i < sizeof limits_ms / sizeof limits_ms[0]; i++)
         if (limits_ms[i] / 4 < ms)
             ms = limits_ms[i] / 4 + 1;
-    timer_start(&g->sweep, on_sweep, ms, ms);
+    loop_timer_start(&g->sweep, on_sweep, ms, ms);
 }

@@ -13,7 +13,7 @@
 #include <uthash.h>
 #include <utlist.h>
 
-#include "net/timer.h"
+#include "net/loop_timer.h"
 
 enum { PEER_HOSTS_MAX = 128, HOST_BYTES_MAX = 64 };
 
@@ -54,8 +54,8 @@ struct rpc_gate {
     struct lane lanes[LANE_COUNT];
     uv_idle_t idle; /* Idle and check run only while a connection can be served. */
     uv_check_t check;
-    uv_timer_t pause;   /* Runs while strangers wait for credit, or a crowd rests. */
-    struct timer sweep; /* Runs while there are connections, and once more. */
+    uv_timer_t pause;        /* Runs while strangers wait for credit, or a crowd rests. */
+    struct loop_timer sweep; /* Runs while there are connections, and once more. */
     unsigned handles_open;
     bool closing;
 

@@ -211,14 +211,14 @@ enum { NEXT_TURN_MS = 1 };
  * these reports costs the nodes little more than a command with a single report. */
 void executor_act_later(struct executor *x)
 {
-    if (x->closing || timer_is_pending(&x->later))
+    if (x->closing || loop_timer_is_pending(&x->later))
         return;
     if (executor_has_looks(x)) {
         /* After a long command the timer would be due already. */
         uv_update_time(x->later.handle.loop);
-        timer_start(&x->later, on_later, NEXT_TURN_MS, 0);
+        loop_timer_start(&x->later, on_later, NEXT_TURN_MS, 0);
     } else if (x->queued > 0) {
-        timer_start(&x->later, on_later, 0, 0);
+        loop_timer_start(&x->later, on_later, 0, 0);
     }
 }
 
@@ -656,7 +656,7 @@ struct executor *executor_new(uv_loop_t *loop, struct replica *replica, struct r
 {
     struct executor *x = xcalloc(1, sizeof *x);
 
-    timer_init(&x->later, loop, x);
+    loop_timer_init(&x->later, loop, x);
     x->replica = replica;
     x->relay = relay;
     x->self = self;

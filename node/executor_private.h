@@ -7,7 +7,7 @@
 #include <uthash.h>
 #include <utlist.h>
 
-#include "net/timer.h"
+#include "net/loop_timer.h"
 #include "node/executor.h"
 #include "node/replica.h"
 
@@ -85,7 +85,7 @@ struct executor {
     struct queued_report queue[REPORTS_PER_COMMAND_MAX];
     unsigned queued;
     struct looks looks; /* Looks that are not made yet. */
-    struct timer later; /* Sends the queue and goes on looking at the end of the turn. */
+    struct loop_timer later; /* Sends the queue and goes on looking at the end of the turn. */
     struct control_memory controls;
     unsigned controls_running;
     bool closing;

@@ -18,13 +18,13 @@ static void on_retry(void *data)
     changes_send_waiting(relay);
     reads_start_barrier(relay);
     if (relay->changes == NULL && !reads_waiting(relay))
-        timer_stop(&relay->retry);
+        loop_timer_stop(&relay->retry);
 }
 
 void relay_schedule_retry(struct relay *relay)
 {
-    if (!relay->closing && !timer_is_pending(&relay->retry))
-        timer_start(&relay->retry, on_retry, RELAY_RETRY_MS, RELAY_RETRY_MS);
+    if (!relay->closing && !loop_timer_is_pending(&relay->retry))
+        loop_timer_start(&relay->retry, on_retry, RELAY_RETRY_MS, RELAY_RETRY_MS);
 }
 
 uint64_t relay_clock_ms(struct relay *relay)
@@ -42,7 +42,7 @@ struct relay *relay_open(uv_loop_t *loop, uint32_t self)
     relay->waiting.tail = &relay->waiting.first;
     relay->in_flight.tail = &relay->in_flight.first;
     relay->catching.tail = &relay->catching.first;
-    timer_init(&relay->retry, loop, relay);
+    loop_timer_init(&relay->retry, loop, relay);
     return relay;
 }
 

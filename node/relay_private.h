@@ -3,7 +3,7 @@
 #define HOLDFAST_NODE_RELAY_PRIVATE_H
 
 #include "base/pause.h"
-#include "net/timer.h"
+#include "net/loop_timer.h"
 #include "node/relay.h"
 #include "node/replica.h"
 
@@ -26,7 +26,7 @@ struct relay {
     struct pause_meter pause;
     uint64_t missed_ms; /* Sum of this machine's pauses, which clock_boot_ms() leaves out. */
     bool closing;
-    struct timer retry;         /* Runs while something waits to be sent. */
+    struct loop_timer retry;    /* Runs while something waits to be sent. */
     struct change *changes;     /* All that are not done, oldest first. */
     unsigned forwards;          /* Changes that the leader has not answered yet. */
     bool holds_changes;         /* Some wait until there are fewer forwards. */

@@ -122,7 +122,7 @@ static void on_dismiss_timer(void *data)
     for (struct connection *c = a->connections; c != NULL; c = c->next)
         waits = (c->dismissal.until_ms != 0 && close_if_quiet(c)) || waits;
     if (!waits)
-        timer_stop(&a->dismiss_timer);
+        loop_timer_stop(&a->dismiss_timer);
 }
 
 void connection_dismiss(struct connection *c, uint32_t code, const char *why)
@@ -134,6 +134,6 @@ void connection_dismiss(struct connection *c, uint32_t code, const char *why)
     follow_end(c);
     c->dismissal = (struct dismissal){code, xstrdup(why), clock_boot_ms() + DISMISS_MS};
     caller_journal(a, &c->caller.author, JOURNAL_REFUSAL, "its open connection", why);
-    if (close_if_quiet(c) && !timer_is_pending(&a->dismiss_timer))
-        timer_start(&a->dismiss_timer, on_dismiss_timer, DISMISS_LOOK_MS, DISMISS_LOOK_MS);
+    if (close_if_quiet(c) && !loop_timer_is_pending(&a->dismiss_timer))
+        loop_timer_start(&a->dismiss_timer, on_dismiss_timer, DISMISS_LOOK_MS, DISMISS_LOOK_MS);
 }

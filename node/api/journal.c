@@ -9,7 +9,7 @@
 #include "base/digest.h"
 #include "base/log.h"
 #include "base/memory.h"
-#include "net/timer.h"
+#include "net/loop_timer.h"
 
 enum {
     TOPICS_MAX = 256, /* Of one kind. */
@@ -41,7 +41,7 @@ struct section {
 };
 
 struct journal {
-    struct timer timer; /* Runs while a count waits. */
+    struct loop_timer timer; /* Runs while a count waits. */
     bool closed;
     struct section sections[JOURNAL_KIND_END];
 };
@@ -116,7 +116,7 @@ static void on_timer(void *data)
     for (enum journal_kind kind = 0; kind < JOURNAL_KIND_END; kind++)
         waits = write_counts(j, kind, false) || waits;
     if (!waits)
-        timer_stop(&j->timer);
+        loop_timer_stop(&j->timer);
 }
 
 /* ---------------------------------------------------------------------- topics */
@@ -204,8 +204,8 @@ void journal_note(struct journal *j, const struct journal_entry *e)
     }
     t->count++;
     t->last_ms = now_ms;
-    if (!timer_is_pending(&j->timer))
-        timer_start(&j->timer, on_timer, JOURNAL_COUNT_FIRST_MS, JOURNAL_COUNT_FIRST_MS);
+    if (!loop_timer_is_pending(&j->timer))
+        loop_timer_start(&j->timer, on_timer, JOURNAL_COUNT_FIRST_MS, JOURNAL_COUNT_FIRST_MS);
 }
 
 /* ------------------------------------------------------------------------ life */
@@ -214,7 +214,7 @@ struct journal *journal_open(uv_loop_t *loop)
 {
     struct journal *j = xcalloc(1, sizeof *j);
 
-    timer_init(&j->timer, loop, j);
+    loop_timer_init(&j->timer, loop, j);
     for (struct section *s = j->sections; s < j->sections + JOURNAL_KIND_END; s++) {
         s->lines_left = JOURNAL_LINES_AT_ONCE;
         s->refilled_ms = uv_now(loop);

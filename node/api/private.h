@@ -3,8 +3,8 @@
 #define HOLDFAST_NODE_API_PRIVATE_H
 
 #include "base/value.h"
+#include "net/loop_timer.h"
 #include "net/rpc.h"
-#include "net/timer.h"
 #include "node/api.h"
 #include "node/api/journal.h"
 #include "node/api/list.h"
@@ -63,7 +63,7 @@ struct api {
     struct risk *risk;
     struct seen seen;
     struct second_look second_look;
-    struct timer dismiss_timer;       /* Runs while a dismissed connection waits for its answers. */
+    struct loop_timer dismiss_timer;  /* Runs while a dismissed connection waits for its answers. */
     uint64_t reviewed_index;          /* cluster_access_index() at the last rights_review(). */
     bool digesting;                   /* A digest is being made (digest.c). */
     struct digest_query *digest_next; /* For calls that came meanwhile; NULL: none. */

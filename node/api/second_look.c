@@ -58,14 +58,14 @@ static void on_caught_up(uint32_t code, void *data)
     pass_on(s->passing);
     s->passing = NULL;
     if (!a->closing)
-        timer_start(&s->pause, on_pause_over, PAUSE_MS, 0);
+        loop_timer_start(&s->pause, on_pause_over, PAUSE_MS, 0);
 }
 
 static void begin_look(struct api *a)
 {
     struct second_look *s = &a->second_look;
 
-    if (s->waiting == NULL || s->passing != NULL || timer_is_pending(&s->pause))
+    if (s->waiting == NULL || s->passing != NULL || loop_timer_is_pending(&s->pause))
         return;
     s->passing = take_waiting(s);
     if (relay_has_caught_up(a->config.relay))
@@ -100,7 +100,7 @@ void second_look_open(struct api *a)
     struct second_look *s = &a->second_look;
 
     s->tail = &s->waiting;
-    timer_init(&s->pause, a->config.loop, a);
+    loop_timer_init(&s->pause, a->config.loop, a);
 }
 
 void second_look_close(struct api *a)

@@ -11,14 +11,14 @@
 #include <stddef.h>
 #include <uv.h>
 
-#include "net/timer.h"
+#include "net/loop_timer.h"
 
 struct api;
 struct held;
 struct request;
 
 struct second_look {
-    struct timer pause;           /* Runs after each look. */
+    struct loop_timer pause;      /* Runs after each look. */
     struct held *waiting, **tail; /* For the next look, oldest first. */
     struct held *passing;         /* For the look under way. */
     size_t waiting_bytes;

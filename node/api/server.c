@@ -198,7 +198,7 @@ uint32_t api_open(const struct api_config *config, struct api **ret, char **ret_
     a->seen.complete_ms = clock_boot_ms();
     second_look_open(a);
     a->risk = risk_open(a);
-    timer_init(&a->dismiss_timer, config->loop, a);
+    loop_timer_init(&a->dismiss_timer, config->loop, a);
     *ret = a;
     return 0;
 

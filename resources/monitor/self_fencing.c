@@ -36,7 +36,7 @@ static void on_almost_overdue(void *data)
     struct self_fencing *v = data;
 
     uv_update_time(v->overdue.handle.loop);
-    timer_start(&v->overdue, on_overdue, LAST_READ_MS, 0);
+    loop_timer_start(&v->overdue, on_overdue, LAST_READ_MS, 0);
 }
 
 /* ---------------------------------------------------------------- SelfFencing */
@@ -225,7 +225,7 @@ uint32_t self_fencing_admit(struct self_fencing *v, uint32_t budget_ms, char *me
 
 bool self_fencing_is_trying(const struct self_fencing *v)
 {
-    return timer_is_pending(&v->trial);
+    return loop_timer_is_pending(&v->trial);
 }
 
 /* The node was not reset: feed the watchdog again if something needs it, else close it. */
@@ -278,7 +278,7 @@ uint32_t self_fencing_try(struct self_fencing *v, unsigned *ret_timeout_s, uint3
     uv_timer_stop(&v->feed);
     *ret_timeout_s = v->watchdog.timeout_s;
     *ret_lasts_ms = 2000 * v->watchdog.timeout_s + SELF_FENCING_TRIAL_MS;
-    timer_start(&v->trial, on_trial_over, *ret_lasts_ms, 0);
+    loop_timer_start(&v->trial, on_trial_over, *ret_lasts_ms, 0);
     log_warn("fence",
              "testing the watchdog %s: it is no longer fed, and should reset this node in %u s",
              v->watchdog.device, *ret_timeout_s);
@@ -318,10 +318,10 @@ void self_fencing_update(struct self_fencing *v, const struct self_fencing_facts
 
     v->facts = *facts;
     if (facts->overdue && !armed && v->watchdog.how != SELF_FENCE_NONE &&
-        !timer_is_pending(&v->overdue))
-        timer_start(&v->overdue, on_almost_overdue, OVERDUE_MS - LAST_READ_MS, 0);
+        !loop_timer_is_pending(&v->overdue))
+        loop_timer_start(&v->overdue, on_almost_overdue, OVERDUE_MS - LAST_READ_MS, 0);
     if (!facts->overdue)
-        timer_stop(&v->overdue);
+        loop_timer_stop(&v->overdue);
     if (self_fencing_is_trying(v))
         return; /* on_trial_over() calls this again. */
     if (!facts->overdue && armed)
@@ -342,10 +342,10 @@ void self_fencing_init(struct self_fencing *v, uv_loop_t *loop, const struct wat
 {
     *v = (struct self_fencing){
         .watchdog = *watchdog, .lease = lease, .marks = marks, .broken = broken, .data = data};
-    timer_init(&v->overdue, loop, v);
+    loop_timer_init(&v->overdue, loop, v);
     uv_timer_init(loop, &v->feed);
     v->feed.data = v;
-    timer_init(&v->trial, loop, v);
+    loop_timer_init(&v->trial, loop, v);
 }
 
 void self_fencing_close(struct self_fencing *v)

@@ -49,7 +49,7 @@
 #include <stdint.h>
 #include <uv.h>
 
-#include "net/timer.h"
+#include "net/loop_timer.h"
 #include "resources/monitor/watchdog.h"
 
 enum {
@@ -75,7 +75,7 @@ struct self_fencing { /* Embedded; private. */
     const struct lease *lease;
     struct mark_writer *marks;
     struct self_fencing_facts facts;
-    struct timer overdue, trial;
+    struct loop_timer overdue, trial;
     uv_timer_t feed;
     bool marked;   /* The mark of base/reset_mark.h may be set. */
     bool starving; /* The watchdog is not fed, and that was logged. */

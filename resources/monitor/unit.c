@@ -80,8 +80,8 @@ static void unit_start(struct unit *u, struct life *life);
 static void stop_timers(struct unit *u)
 {
     uv_timer_stop(&u->limit);
-    timer_stop(&u->looks_alive);
-    timer_stop(&u->is_alive);
+    loop_timer_stop(&u->looks_alive);
+    loop_timer_stop(&u->is_alive);
     u->check = CHECK_NONE;
 }
 
@@ -461,8 +461,8 @@ struct unit *unit_new(const struct unit_env *env, uint64_t id, const char *name)
     u->name = xstrdup(name);
     uv_timer_init(env->loop, &u->limit);
     u->limit.data = u;
-    timer_init(&u->looks_alive, env->loop, u);
-    timer_init(&u->is_alive, env->loop, u);
+    loop_timer_init(&u->looks_alive, env->loop, u);
+    loop_timer_init(&u->is_alive, env->loop, u);
     u->open_handles = 3;
     return u;
 }

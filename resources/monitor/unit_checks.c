@@ -38,7 +38,7 @@ static void unit_on_is_alive(void *data)
     if (u->check == CHECK_NONE)
         unit_begin_check(u, CHECK_IS_ALIVE);
     else /* The cheap check is under way; this one is next. */
-        timer_start(&u->is_alive, unit_on_is_alive, 1, 0);
+        loop_timer_start(&u->is_alive, unit_on_is_alive, 1, 0);
 }
 
 /* Set the time of the next checks. The interval counts from the end of the last check, so that slow
@@ -49,10 +49,10 @@ void unit_plan_checks(struct unit *u)
 
     if (u->unwatched)
         return;
-    if (l->ops->looks_alive != NULL && !timer_is_pending(&u->looks_alive))
-        timer_start(&u->looks_alive, unit_on_looks_alive, l->looks_alive_ms, 0);
-    if (has_is_alive(u) && !timer_is_pending(&u->is_alive))
-        timer_start(&u->is_alive, unit_on_is_alive, l->is_alive_ms, 0);
+    if (l->ops->looks_alive != NULL && !loop_timer_is_pending(&u->looks_alive))
+        loop_timer_start(&u->looks_alive, unit_on_looks_alive, l->looks_alive_ms, 0);
+    if (has_is_alive(u) && !loop_timer_is_pending(&u->is_alive))
+        loop_timer_start(&u->is_alive, unit_on_is_alive, l->is_alive_ms, 0);
 }
 
 /* A handler runs one check at a time. So a check that has begun goes on until the handler answers,
@@ -60,8 +60,8 @@ void unit_plan_checks(struct unit *u)
 void unit_pause_checks(struct unit *u)
 {
     u->unwatched = u->life->context.unwatched = true;
-    timer_stop(&u->looks_alive);
-    timer_stop(&u->is_alive);
+    loop_timer_stop(&u->looks_alive);
+    loop_timer_stop(&u->is_alive);
     if (u->check != CHECK_NONE)
         uv_timer_stop(&u->limit);
 }
@@ -88,7 +88,7 @@ void unit_on_alive(bool alive, const char *text, void *data)
         unit_next_control(u);
     } else if (answered == CHECK_LOOKS_ALIVE && has_is_alive(u)) {
         /* The cheap check may be wrong: the thorough one decides, at once. */
-        timer_stop(&u->is_alive);
+        loop_timer_stop(&u->is_alive);
         unit_begin_check(u, CHECK_IS_ALIVE);
     } else {
         unit_end(u, MONITOR_FAILED, ERROR_RESOURCE_FAILED,

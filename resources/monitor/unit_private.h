@@ -2,7 +2,7 @@
 #ifndef HOLDFAST_RESOURCES_UNIT_PRIVATE_H
 #define HOLDFAST_RESOURCES_UNIT_PRIVATE_H
 
-#include "net/timer.h"
+#include "net/loop_timer.h"
 #include "resources/monitor/life.h"
 #include "resources/monitor/unit.h"
 
@@ -43,8 +43,8 @@ struct unit {
 
     int64_t pending_ms; /* How long `limit` runs; NEVER: no limit. */
     uv_timer_t limit;   /* Runs for PendingTimeout, for a check, or to note a slow termination. */
-    struct timer looks_alive;
-    struct timer is_alive;
+    struct loop_timer looks_alive;
+    struct loop_timer is_alive;
     enum unit_check check; /* The check that has not been answered. */
     bool check_waits;      /* The handler gets `check` when the control that runs has ended. */
     struct unit_control *controls; /* In the order of their arrival. */

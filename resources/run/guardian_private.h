@@ -2,7 +2,7 @@
 #ifndef HOLDFAST_RESOURCES_GUARDIAN_PRIVATE_H
 #define HOLDFAST_RESOURCES_GUARDIAN_PRIVATE_H
 
-#include "net/timer.h"
+#include "net/loop_timer.h"
 #include "resources/run/guardian_link.h"
 #include "resources/run/pace.h"
 #include "resources/run/tree.h"
@@ -31,7 +31,7 @@ struct guardian {
 };
 
 struct guardians_watch {
-    struct timer tick;
+    struct loop_timer tick;
     uint32_t tasks_max;
     uint16_t tasks; /* Of the machine, at the last tick; only the lowest bits. */
     unsigned grown; /* How far that number is above its lowest since the last count. */

@@ -77,7 +77,7 @@ static void on_tick(void *data)
     w->tasks = tasks;
     w->grown = grown > 0 ? (unsigned)grown : 0;
     if (gs->count == 0)
-        timer_stop(&w->tick);
+        loop_timer_stop(&w->tick);
     if (w->grown < w->tasks_max / COUNTS_TO_MAX)
         return;
     w->grown = 0;
@@ -123,7 +123,7 @@ void guardian_watches(struct guardian *g, int watch)
 void guardians_watch_init(struct guardians *gs)
 {
     gs->watch = (struct guardians_watch){.tasks_max = find_tasks_max(), .logs = -1};
-    timer_init(&gs->watch.tick, gs->loop, gs);
+    loop_timer_init(&gs->watch.tick, gs->loop, gs);
     gs->open_handles++;
 }
 
@@ -132,9 +132,9 @@ void guardians_watch_begin(struct guardians *gs)
 {
     struct guardians_watch *w = &gs->watch;
 
-    if (!timer_is_pending(&w->tick)) {
+    if (!loop_timer_is_pending(&w->tick)) {
         w->tasks = machine_tasks();
-        timer_start(&w->tick, on_tick, TICK_MS, TICK_MS);
+        loop_timer_start(&w->tick, on_tick, TICK_MS, TICK_MS);
     }
     if (w->logs >= 0 || (w->logs = inotify_init1(IN_CLOEXEC | IN_NONBLOCK)) < 0)
         return;

@@ -547,7 +547,7 @@ static uint32_t try_it(struct world *w, unsigned *ret_timeout_s)
 
 static void end_trial(struct world *w)
 {
-    timer_start(&w->fencing.trial, w->fencing.trial.due, 0, 0);
+    loop_timer_start(&w->fencing.trial, w->fencing.trial.due, 0, 0);
     while (self_fencing_is_trying(&w->fencing))
         uv_run(&w->loop, UV_RUN_ONCE);
     hear(w);

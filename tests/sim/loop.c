@@ -120,7 +120,7 @@ void uv_close(uv_handle_t *h, uv_close_cb cb)
     event_at(sim.now_ns + 1, p, closed, h, NULL);
 }
 
-/* There is no uv_is_active() here, so that a call does not link: see net/timer.h. */
+/* There is no uv_is_active() here, so that a call does not link: see net/loop_timer.h. */
 
 int uv_is_closing(const uv_handle_t *h)
 {

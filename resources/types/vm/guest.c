@@ -148,9 +148,8 @@ static enum driver_outcome find_name(struct guest *g, const char *path)
     XML_SetElementHandler(parser, on_element, on_element_end);
     XML_SetCharacterDataHandler(parser, on_characters);
     if (XML_Parse(parser, g->xml, (int)strlen(g->xml), XML_TRUE) != XML_STATUS_OK)
-        outcome =
-            driver_say(DRIVER_NOT_HERE, ERROR_INVALID_DATA, "%s, line %llu: %s", path,
-                       xml_line(parser), XML_ErrorString(XML_GetErrorCode(parser)));
+        outcome = driver_say(DRIVER_NOT_HERE, ERROR_INVALID_DATA, "%s, line %llu: %s", path,
+                             xml_line(parser), XML_ErrorString(XML_GetErrorCode(parser)));
     else if (search.name.len == 0 || memchr(search.name.data, '/', search.name.len) != NULL)
         outcome = driver_say(DRIVER_NOT_HERE, ERROR_INVALID_DATA,
                              "%s gives the domain no valid <name>", path);
