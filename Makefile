@@ -46,19 +46,19 @@ endif
 endif
 
 # --------------------------------------------------------------- libraries
-# scripts/deps checks that they are there. Each LIB_ variable can be set on the command line.
+# scripts/deps checks that they are there. Each LIB_ variable can be given, too.
 libs = $(shell $(PKG_CONFIG) --libs $(1))
-LIB_raft      = $(call libs,raft)
-LIB_uv        = $(call libs,libuv)
-LIB_ini       = $(call libs,inih)
-LIB_json      = $(call libs,jansson)
-LIB_tls       = $(call libs,gnutls)
-LIB_http      = $(call libs,libmicrohttpd)
-LIB_z         = $(call libs,zlib)
-LIB_pam       = $(shell $(PKG_CONFIG) --silence-errors --libs pam || echo -lpam)
-LIB_criterion = $(call libs,criterion)
-LIBS_NODE     = $(LIB_raft) $(LIB_ini) $(LIB_z) $(LIB_uv) $(LIB_tls)
-LIBS_WEB      = $(LIB_http) $(LIB_ini) $(LIB_z) $(LIB_tls)
+LIB_raft      ?= $(call libs,raft)
+LIB_uv        ?= $(call libs,libuv)
+LIB_ini       ?= $(call libs,inih)
+LIB_json      ?= $(call libs,jansson)
+LIB_tls       ?= $(call libs,gnutls)
+LIB_http      ?= $(call libs,libmicrohttpd)
+LIB_z         ?= $(call libs,zlib)
+LIB_pam       ?= $(shell $(PKG_CONFIG) --silence-errors --libs pam || echo -lpam)
+LIB_criterion ?= $(call libs,criterion)
+LIBS_NODE      = $(LIB_raft) $(LIB_ini) $(LIB_z) $(LIB_uv) $(LIB_tls)
+LIBS_WEB       = $(LIB_http) $(LIB_ini) $(LIB_z) $(LIB_tls)
 # The libraries' headers are system headers: the inline functions of libraft and msgpack-c do not
 # compile without warnings under -Wconversion. Of msgpack-c and xxHash only the headers are used;
 # the module of msgpack-c was renamed in its version 6.
@@ -89,6 +89,11 @@ SUBMAKE = $(MAKE) --no-print-directory $(if $(filter -j%,$(MAKEFLAGS)),,-j$(or $
 GIVE_BACK = [ "$${SUDO_UID:-}" != "$$(stat -c %u Makefile)" ] || [ "$$(id -u)" != 0 ] || \
     chown -hR --reference=Makefile build
 PYTEST = /usr/bin/python3 -m pytest -q -rfEs -p no:cacheprovider
+
+# Goals that remove or build the same files must not run side by side. Each still uses -j within.
+ifneq ($(and $(filter 0,$(MAKELEVEL)),$(word 2,$(MAKECMDGOALS)),$(filter all clean install,$(MAKECMDGOALS))),)
+.NOTPARALLEL:
+endif
 
 .PHONY: all
 all:
@@ -195,7 +200,8 @@ $(DRIVERS): $(DRIVER_KIT) $(BASE)
 VERSION = $(shell sed -n 's/.*define HOLDFAST_VERSION "\(.*\)"/\1/p' base/version.h)
 $(BUILD)/clusapi.pc: clusapi/clusapi.pc.in base/version.h
 	@mkdir -p $(@D)
-	$(Q)sed -e 's|@version@|$(VERSION)|' -e 's|@includedir@|$(CURDIR)/clusapi/include|' -e 's|@libdir@|$(CURDIR)/$(BUILD)|' $< > $@
+	$(Q)sed -e 's|@version@|$(VERSION)|' -e 's|@libdir@|$${pcfiledir}|' \
+	    -e 's|@includedir@|$${pcfiledir}/'"$$(realpath --relative-to=$(@D) clusapi/include)|" $< > $@
 
 $(BUILD)/node/api/table_without_handlers.o: FIRST += -DCALLS_WITHOUT_HANDLERS
 $(BUILD)/node/api/table_without_handlers.o: node/api/table.c $(BUILD)/flags
@@ -432,6 +438,9 @@ PYTHONDIR  = $(eval PYTHONDIR := $(shell /usr/bin/python3 -c 'import site, sys; 
     known = [d for d in site.getsitepackages() if d.startswith(lib)]; \
     print((known or [lib + "python%d.%d/site-packages" % sys.version_info[:2]])[0])' $(PREFIX)))$(PYTHONDIR)
 PYTHON_PARTS = $(patsubst python/%,%,$(wildcard python/holdfast/*.py python/holdfast/*/*.py)) holdfast/py.typed
+# Make splits at spaces, so `make uninstall` would remove other files than it has installed.
+$(foreach name,DESTDIR PREFIX LIBDIR UNITDIR DOCDIR,$(if $(word 2,$($(name))),$(error \
+    $(name) has a space in it, which make cannot handle. Choose another directory)))
 INSTALLED  = $(PREFIX)/sbin/holdfastd $(PREFIX)/sbin/holdfast-monitor $(PREFIX)/bin/holdfast \
     $(LIBDIR)/libclusapi.so.0 $(LIBDIR)/libclusapi.so $(LIBDIR)/pkgconfig/clusapi.pc \
     $(addprefix $(PREFIX)/include/clusapi/,$(notdir $(HEADERS))) \
@@ -461,7 +470,7 @@ $(BUILD)/manuals/holdfast.1: scripts/manuals docs/configuration.md docs/when-thi
 .PHONY: install-build install-programs install-files install-faults install-python install-docs \
     uninstall deb portable
 install:
-	@scripts/deps --check
+	@$(MAKE) --no-print-directory -q install-build || scripts/deps --check
 	@+$(SUBMAKE) install-build
 	@$(GIVE_BACK)
 	@$(MAKE) --no-print-directory install-files
@@ -501,6 +510,8 @@ install-files: install-programs install-faults install-python install-docs manua
 	$(call to,644,scripts/holdfast-web-login.socket,$(UNITDIR)/holdfast-web-login.socket)
 	sed -e 's|@libexecdir@|$(PREFIX)/lib/holdfast|' scripts/holdfast-web-login@.service.in \
 	    > $(DESTDIR)$(UNITDIR)/holdfast-web-login@.service
+	chmod 644 $(DESTDIR)$(LIBDIR)/pkgconfig/clusapi.pc \
+	    $(addprefix $(DESTDIR)$(UNITDIR)/holdfast,d.service -web.service -web-login@.service)
 	$(call to,644,$(PAMFILE),$(PREFIX)/lib/pam.d/holdfast)
 	$(call to,644,packaging/holdfast.sysusers,$(PREFIX)/lib/sysusers.d/holdfast.conf)
 	$(call to,644,$(BUILD)/manuals/holdfast-web.8,$(MANDIR)/man8/holdfast-web.8)
@@ -688,7 +699,9 @@ $(SIM_NAMES): groupmgr/names.h Makefile
 	    grep -q "$$from," $@.new && sed -i "s/$$from,/$$to,/" $@.new || \
 	        { echo "$<: no $$from to make smaller"; exit 1; }; done
 	@mv $@.new $@
-$(BUILD)/sim/%.o: LAST += -include tests/sim/redirect.h -O1 -g1
+# The linker's --wrap does not see calls within code that is optimized at link time.
+$(BUILD)/sim/%.o: LAST += -include tests/sim/redirect.h -O1 -g1 -fno-lto
+$(BUILD)/tests/sim/%.o: LAST += -fno-lto
 $(BUILD)/sim/%.o: %.c tests/sim/redirect.h $(BUILD)/flags
 	$(compile)
 $(BUILD)/sim/consensus/guard_commit.o: FIRST += -DTURN_BYTES=400

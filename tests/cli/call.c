@@ -1,13 +1,13 @@
 #include <criterion/criterion.h>
 #include <stdlib.h>
 #include <string.h>
-#include <valgrind/valgrind.h>
 
 #include "base/clock.h"
 #include "cli/cli.h"
 #include "net/msgpack.h"
 #include "tests/cli/fake.h"
 #include "tests/in_time.h"
+#include "tests/under_valgrind.h"
 
 /* A number among the parameters of a request that the fake saw. */
 static uint64_t seen_uint(const struct fake *f, const char *method, unsigned position,

@@ -1,7 +1,6 @@
 /* `holdfast fence`: what it asks for, and that nobody reads a password. */
 #include <criterion/criterion.h>
 #include <string.h>
-#include <valgrind/valgrind.h>
 
 #include "base/bytes.h"
 #include "base/error.h"
@@ -9,6 +8,7 @@
 #include "cli/connect.h"
 #include "net/msgpack.h"
 #include "tests/cli/fake.h"
+#include "tests/under_valgrind.h"
 
 static const struct value *asked(const struct fake *f, const char *method, struct arena *a)
 {

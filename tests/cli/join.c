@@ -8,13 +8,13 @@
 #include <sys/file.h>
 #include <sys/stat.h>
 #include <unistd.h>
-#include <valgrind/valgrind.h>
 
 #include "base/clock.h"
 #include "base/reset_mark.h"
 #include "cli/connect.h"
 #include "cli/join.h"
 #include "tests/cli/fake.h"
+#include "tests/under_valgrind.h"
 
 struct place {
     char dir[64];

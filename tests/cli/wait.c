@@ -2,11 +2,11 @@
 #include <malloc.h>
 #include <stdio.h>
 #include <string.h>
-#include <valgrind/valgrind.h>
 
 #include "base/clock.h"
 #include "cli/cli.h"
 #include "tests/cli/fake.h"
+#include "tests/under_valgrind.h"
 
 #define PENDING                                                                         \
     "{\"name\":\"g\",\"state\":\"Pending\",\"owner\":\"n1\",\"operation\":{\"id\":42}," \

@@ -2,6 +2,7 @@
 
 import contextlib
 import itertools
+import os
 import random
 import socket
 import time
@@ -29,6 +30,15 @@ class Broken(Exception):
     """The connection ended before the answer."""
 
 
+def connect_unix(sock, path):
+    """Also if the path is longer than connect() takes."""
+    directory = os.open(os.path.dirname(path) or ".", os.O_PATH | os.O_DIRECTORY)
+    try:
+        sock.connect(f"/proc/self/fd/{directory}/{os.path.basename(path)}")
+    finally:
+        os.close(directory)
+
+
 class Rpc:
     """One connection. `where` is a socket path, (host, port) or a Door. TCP is plain unless `tls`
     (a Tls) says what to show and whom to trust; `key` then names the key that the node showed."""
@@ -47,7 +57,10 @@ class Rpc:
             raise Broken(in_words(e)) from e
         self.socket.settimeout(timeout)
         try:
-            self.socket.connect(where if isinstance(where, tuple) else str(where))
+            if isinstance(where, tuple):
+                self.socket.connect(where)
+            else:
+                connect_unix(self.socket, where)
             self.key = None
             if tls is not None and isinstance(where, tuple):
                 self.socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)

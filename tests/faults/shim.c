@@ -11,6 +11,8 @@
  * What holds now is read from the file FAULTS_CONTROL, which all
  * processes of the node map; tests/faults/control.py writes it. Not covered:
  * stores into mapped files and what the C library itself writes for stdio. */
+#undef _FILE_OFFSET_BITS /* The functions are defined under both of their names. */
+#undef _TIME_BITS
 #undef _FORTIFY_SOURCE /* Its inline read() and pread() stand where ours are to be defined. */
 #include <arpa/inet.h>
 #include <dirent.h>

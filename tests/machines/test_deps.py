@@ -87,6 +87,27 @@ def test_no_service_is_started_restarted_or_enabled(machine: Machine) -> None:
     assert state(machine, "spin") == idle
 
 
+def test_a_package_that_was_removed_does_not_come_back_enabled(machine: Machine) -> None:
+    publish(machine, "spin", 1)
+    machine.run("sh", "-ec", "dpkg --install /srv/apt/spin_1_all.deb; systemctl stop spin; "
+                             "dpkg --remove spin")
+    machine.run("/srv/deps", "--model")
+    machine.run("systemctl", "daemon-reload")
+    assert state(machine, "spin")["UnitFileState"] == "disabled"
+
+
+def test_a_lost_terminal_starts_no_service(machine: Machine) -> None:
+    """The package's preinst sends the signal, so that it comes between unpacking and postinst."""
+    preinst = machine.path("/srv/spin-1/DEBIAN/preinst")
+    preinst.parent.mkdir(parents=True)
+    preinst.write_text('#!/bin/sh\nkill -HUP "$(cat /srv/pid)"; sleep 1\n')
+    preinst.chmod(0o755)
+    publish(machine, "spin", 1)
+    machine.run("sh", "-c", "echo $$ >/srv/pid; exec env --default-signal=HUP /srv/deps --model")
+    assert state(machine, "spin") == {"ActiveState": "inactive", "UnitFileState": "disabled",
+                                      "InvocationID": ""}
+
+
 def test_no_package_is_removed(machine: Machine) -> None:
     publish(machine, "spin", 1, "Conflicts: owners")
     done = machine.try_run("/srv/deps", "--model")

@@ -8,13 +8,13 @@
 #include <sys/stat.h>
 #include <time.h>
 #include <unistd.h>
-#include <valgrind/valgrind.h>
 
 #include "base/clock.h"
 #include "base/error.h"
 #include "net/client.h"
 #include "net/socket.h"
 #include "tests/net/world.h"
+#include "tests/under_valgrind.h"
 
 static const struct rpc_handlers no_handlers = {0};
 

@@ -7,12 +7,12 @@
 #include <string.h>
 #include <time.h>
 #include <unistd.h>
-#include <valgrind/valgrind.h>
 
 #include "base/clock.h"
 #include "base/error.h"
 #include "tests/in_time.h"
 #include "tests/resources/world.h"
+#include "tests/under_valgrind.h"
 
 enum { RES = 7 };
 

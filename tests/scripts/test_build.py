@@ -69,7 +69,7 @@ def machine_without_libraries(tmp_path):
 
 @pytest.mark.parametrize("target", ["all", "install", "lint", "deb", "portable", "test-all", "bench"])
 def test_a_target_names_what_is_missing_and_installs_nothing(tmp_path, lacking, target):
-    done = run("make", target, f"DESTDIR={tmp_path}/stage", **lacking)
+    done = run("make", target, f"BUILD={tmp_path}/build", f"DESTDIR={tmp_path}/stage", **lacking)
     assert done.returncode != 0 and not (tmp_path / "asked").exists()
     assert "the library libuv\n" in done.stderr and "    make deps" in done.stderr
     assert re.search(r"apt-get install .*libuv1-dev", done.stderr)
@@ -97,6 +97,26 @@ def test_libraft_must_be_a_version_that_works(tmp_path, version, taken):
     (tmp_path / "raft.pc").write_text(f"Name: raft\nDescription: raft\nVersion: {version}\n")
     done = run("scripts/deps", "--check", PKG_CONFIG_PATH=str(tmp_path))
     assert (done.returncode == 0, "raft >= 0.22.1" not in done.stderr) == (taken, taken)
+
+
+def test_each_kind_of_probe_finds_a_lack(tmp_path):
+    text = (TOP / "scripts/deps").read_text()
+    rows = "".join(f"build|{kind} holdfast-none|for-{kind}|\n"
+                   for kind in ("program", "library", "header", "python", "file"))
+    (tmp_path / "deps").write_text(text.replace("build|compiler|", f"{rows}build|compiler|"))
+    done = run("bash", tmp_path / "deps", "--check")
+    assert "for-program for-library for-header for-python for-file\n" in done.stderr
+
+
+def test_a_space_in_the_prefix_removes_nothing(tmp_path):
+    (tmp_path / "my").touch()
+    done = run("make", "uninstall", f"PREFIX={tmp_path}/my programs")
+    assert "PREFIX has a space" in done.stderr and (tmp_path / "my").exists()
+
+
+def test_clean_is_over_before_the_next_goal_begins():
+    assert ".NOTPARALLEL:" in run("make", "-npj4", "clean", "help").stdout
+    assert ".NOTPARALLEL:" not in run("make", "-npj4", "help").stdout
 
 
 def test_no_two_files_differ_only_in_case():

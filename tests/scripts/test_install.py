@@ -105,6 +105,12 @@ def test_uninstall_takes_away_what_install_brought(tmp_path: pathlib.Path) -> No
     assert [path for path in tmp_path.rglob("*") if not path.is_dir()] == []
 
 
+def test_everybody_may_read_what_is_installed_whatever_the_umask(tmp_path: pathlib.Path) -> None:
+    run("env", "-u", "MAKEFLAGS", "sh", "-c",
+        f"umask 077; make MODE=release install-files DESTDIR={tmp_path}")
+    assert [path for path in tmp_path.rglob("*") if not path.stat().st_mode & 0o004] == []
+
+
 def test_the_installed_tool_makes_breaks_and_ends_a_cluster(tmp_path: pathlib.Path) -> None:
     make("install-files", f"DESTDIR={tmp_path}")
     installed = sorted(tmp_path.rglob("*"))

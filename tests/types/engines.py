@@ -60,6 +60,9 @@ class Engine:
             mount -t proc proc /tmp/proc; mount --bind /tmp/proc/sys/net /proc/sys/net
             umount /tmp/proc
             cp {shutil.which("busybox")} /tmp/image/bin
+            for library in $(ldd /tmp/image/bin/busybox 2>&1 | grep -o '/[^ ]*'); do
+                cp -L --parents $library /tmp/image
+            done
             for name in sh sleep httpd cat id touch; do ln -sf busybox /tmp/image/bin/$name; done
             tar -C /tmp/image -cf /tmp/image.tar .
             systemctl daemon-reload; systemctl start {self.unit}""")
