@@ -1,4 +1,4 @@
-"""The main job: a group is taken offline through any node, and its resource gets the instruction."""
+"""The main job: a group goes offline through any node, and its resource gets the instruction."""
 from harness import ROOMY_LEASE_MS, Cluster
 
 SERVICE = """#!/bin/sh

@@ -9,7 +9,8 @@ import subprocess
 import pytest
 
 TOP = pathlib.Path(__file__).resolve().parents[2]
-CALLERS = ("MAKEFLAGS", "MFLAGS", "MAKELEVEL", "CC", "CFLAGS", "CPPFLAGS", "LDFLAGS", "WERROR", "MODE")
+CALLERS = ("MAKEFLAGS", "MFLAGS", "MAKELEVEL", "CC", "CFLAGS", "CPPFLAGS", "LDFLAGS", "WERROR",
+           "MODE")
 
 
 def run(*command, cwd=TOP, **variables):
@@ -38,7 +39,8 @@ def test_the_callers_flags_come_after_those_that_the_build_needs(tmp_path):
 
 
 @pytest.mark.parametrize("variable, value, ours", [
-    ("CPPFLAGS", "", True), ("CFLAGS", "-O2 -O0", False), ("CPPFLAGS", "-D_FORTIFY_SOURCE=3", False),
+    ("CPPFLAGS", "", True), ("CFLAGS", "-O2 -O0", False),
+    ("CPPFLAGS", "-D_FORTIFY_SOURCE=3", False),
     ("CFLAGS", "-O2 -Wp,-U_FORTIFY_SOURCE,-D_FORTIFY_SOURCE=3", False)])
 def test_a_distributions_hardening_takes_the_place_of_ours(tmp_path, variable, value, ours):
     assert ("-D_FORTIFY_SOURCE=2" in compiler_line(tmp_path, **{variable: value})) == ours
@@ -67,7 +69,8 @@ def machine_without_libraries(tmp_path):
             "PKG_CONFIG_PATH": ""}
 
 
-@pytest.mark.parametrize("target", ["all", "install", "lint", "deb", "portable", "test-all", "bench"])
+@pytest.mark.parametrize("target",
+                         ["all", "install", "lint", "deb", "portable", "test-all", "bench"])
 def test_a_target_names_what_is_missing_and_installs_nothing(tmp_path, lacking, target):
     done = run("make", target, f"BUILD={tmp_path}/build", f"DESTDIR={tmp_path}/stage", **lacking)
     assert done.returncode != 0 and not (tmp_path / "asked").exists()
@@ -89,7 +92,8 @@ def test_a_machine_with_dnf_gets_its_command(tmp_path):
         (tmp_path / tool).symlink_to(shutil.which(tool))
     (tmp_path / "dnf").symlink_to(shutil.which("false"))
     done = run("scripts/deps", PATH=str(tmp_path))
-    assert done.returncode == 1 and re.search(r"dnf install .*libuv-devel", done.stderr), done.stderr
+    assert done.returncode == 1
+    assert re.search(r"dnf install .*libuv-devel", done.stderr), done.stderr
 
 
 @pytest.mark.parametrize("version, taken", [("0.15.0", False), ("0.22.0", False), ("0.22.1", True)])
