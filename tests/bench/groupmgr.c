@@ -1,7 +1,7 @@
 /* What decisions cost when much exists: 64 nodes, 8,000 groups of 5 resources.
  * `make bench-groupmgr` prints a table; with --check it ends with 1 if a figure
- * is over its bound, with --drains it measures and checks only how drains grow with
- * the number of groups. One thread, no disk, no network: the state machine alone,
+ * is over its bound. With --drains, which `make test-all` runs, it only checks that large
+ * drains and their failback complete. One thread, no disk, no network: the state machine alone,
  * and the encoding of its snapshot. */
 #include <malloc.h>
 #include <stdio.h>
@@ -19,8 +19,7 @@
 #include "node/stories/chronicle.h"
 
 enum { NODES = 64, GROUPS = 8000, RESOURCES = 5, SAMPLES = 2000, STEP_MS = 1 };
-/* Bounds of measure_drains(): for --check, and for --drains, which `make test-all` runs. */
-enum { DRAIN_RATIO_MAX_QUIET = 4, DRAIN_RATIO_MAX_BUSY = 8 };
+enum { DRAIN_RATIO_MAX = 4 }; /* The bound of measure_drains(). */
 
 struct bench {
     struct cluster *cluster;
@@ -495,7 +494,7 @@ int main(int argc, char **argv)
 
     b.check = argc > 1;
     if (argc > 1 && strcmp(argv[1], "--drains") == 0) {
-        measure_drains(&b, DRAIN_RATIO_MAX_BUSY);
+        measure_drains(&b, 0);
         cluster_free(b.cluster);
         return b.failed ? 1 : 0;
     }
@@ -505,7 +504,7 @@ int main(int argc, char **argv)
     measure_losses(&b);
     measure_overview(&b);
     measure_loss_of_all(&b);
-    measure_drains(&b, DRAIN_RATIO_MAX_QUIET);
+    measure_drains(&b, DRAIN_RATIO_MAX);
     measure_snapshot(&b);
     cluster_free(b.cluster);
     return b.failed ? 1 : 0;

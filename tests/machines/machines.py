@@ -23,6 +23,8 @@ import time
 from collections.abc import Callable, Iterator
 from typing import Optional, TypeVar
 
+import pytest
+
 Got = TypeVar("Got")
 PATH = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
 NETWORK = "10.99.0"
@@ -251,6 +253,8 @@ class Machine:
         outside = next(int(entry.name) for entry in pathlib.Path("/proc").iterdir()
                        if entry.name.isdecimal() and self.is_known_as(entry, pid))
         group = pathlib.Path("/sys/fs/cgroup/memory") / self.site.folder.name
+        if not group.parent.is_dir():
+            pytest.skip("no version of cgroups has the memory controller here")
         group.mkdir()
         try:
             (group / "memory.limit_in_bytes").write_text(str(150 << 20))
