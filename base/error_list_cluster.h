@@ -270,7 +270,8 @@ ERROR_ENTRY(5981, ERROR_CLUSTER_RESOURCE_NOT_MONITORED, "the resource is not mon
 ERROR_ENTRY(5982, ERROR_CLUSTER_RESOURCE_DOES_NOT_SUPPORT_UNMONITORED,
             "the resource does not support going unmonitored", "")
 ERROR_ENTRY(5983, ERROR_CLUSTER_RESOURCE_IS_REPLICATED, "the resource is replicated", "")
-ERROR_ENTRY(5984, ERROR_CLUSTER_NODE_ISOLATED, "the node is isolated", "check its network")
+ERROR_ENTRY(5984, ERROR_CLUSTER_NODE_ISOLATED, "a node is isolated",
+            "`holdfast cluster status` tells what its groups wait for")
 ERROR_ENTRY(5985, ERROR_CLUSTER_NODE_QUARANTINED, "the node is in quarantine",
             "end it with holdfast node resume NODE, or choose another node")
 ERROR_ENTRY(5986, ERROR_CLUSTER_DATABASE_UPDATE_CONDITION_FAILED,

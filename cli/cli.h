@@ -121,6 +121,7 @@ enum option_id {
     OPTION_ONCE,
     OPTION_INDEX,
     OPTION_EXPECT,
+    OPTION_RISK_TWICE,
     OPTION_COUNT
 };
 _Static_assert(OPTION_COUNT <= 64, "a command has its options as the bits of a uint64_t");

@@ -102,6 +102,10 @@ const struct option_spec option_specs[OPTION_COUNT] = {
                       WORD_NONE, false},
     [OPTION_EXPECT] = {"expect", "N", "refuse unless `get` still tells N for changed_index",
                        WORD_NONE, false},
+    [OPTION_RISK_TWICE] = {"risk-running-twice", NULL,
+                           "although a resource may still run on a lost node: it can then run on "
+                           "two nodes, and destroy shared data",
+                           WORD_NONE, false},
     [OPTION_AT] = {"at", "INDEX|TIME", "which moment; see below", WORD_NONE, false},
     [OPTION_NAME] = {"name", "NAME", "of this node (default: the host name)", WORD_NONE, false},
     [OPTION_ADDRESS] = {"address", "HOST:PORT",

@@ -37,7 +37,7 @@ struct remote {
     bool stale;           /* A node without a majority may answer the reads. */
 };
 
-/* A definition and its plan. The caller sets the first three members; planned_read() may set
+/* A definition and its plan. The caller sets the first four members; planned_read() may set
  * `toml` for it. */
 struct planned {
     const char *path; /* The definition's name in messages. */
@@ -45,6 +45,7 @@ struct planned {
     /* The `index` of an earlier plan or export; 0: none. The plan is refused if something that the
      * definition names has been changed since. */
     uint64_t approved_index;
+    bool risk_running_twice; /* The steps get this parameter: docs/api.md. */
     uint64_t index; /* At which this plan was made; 0 below functional level 3. */
     struct plan plan;
     struct value effects;  /* A sorted map of the groups that change, as whatif.run tells them. */

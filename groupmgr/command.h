@@ -128,6 +128,10 @@ enum { EPOCH_TOKENS_LEVEL = 3 };   /* First level with the epoch in tokens: grou
 
 enum { CHANGED_LEVEL = 3 }; /* First level with `changed_index` and `expect`. */
 
+/* At this level or higher, the state machine refuses a command that could make a resource run twice
+ * (double_run.h). Builds that know only earlier levels cannot read `risk_running_twice`. */
+enum { DOUBLE_RUN_LEVEL = 4 };
+
 /* Lists of a command. */
 struct property_list {
     const struct property *items;
@@ -170,6 +174,7 @@ struct level_range {
 struct command {
     enum command_kind kind;
     bool again; /* The client may repeat the call for CALL_MS_MAX with later `until_ms`. */
+    bool risk_running_twice; /* Go on although a resource could then run twice: double_run.h. */
     /* Exactly once: (client, seq) identifies a client's call. client 0: a command of the cluster's
      * own, which does no harm if it is applied twice. */
     uint64_t client;

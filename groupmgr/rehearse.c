@@ -192,7 +192,8 @@ struct rehearsal_result rehearse(struct cluster *copy, const struct rehearsal *h
     p.began_ms = p.now_ms = cluster_now_ms(copy);
     queue_present(&p);
     for (unsigned i = 0; i < count; i++) {
-        play_apply(&p, &commands[i], &ret_replies[i]);
+        if (how->check == NULL || how->check(copy, &commands[i], &ret_replies[i]) == 0)
+            play_apply(&p, &commands[i], &ret_replies[i]);
         if (how->applied != NULL)
             how->applied(&commands[i], &ret_replies[i], how->data);
     }

@@ -19,6 +19,9 @@ struct rehearsal {
     unsigned commands_max; /* Limit on applied commands of all kinds: bounds the work. */
     /* Called for each change, `after_ms` after the beginning; `e` is borrowed. May be NULL. */
     void (*changed)(const struct event *e, uint64_t after_ms, void *data);
+    /* Called before each of the given commands is applied: a code other than 0 refuses it, as the
+     * called node would. May be NULL. */
+    uint32_t (*check)(struct cluster *c, const struct command *cmd, struct reply *ret);
     /* Called after each of the given commands has been applied. May be NULL. */
     void (*applied)(const struct command *cmd, const struct reply *reply, void *data);
     /* Get why no node can start `r`, or NULL. The text must last until the next call. May be

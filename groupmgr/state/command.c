@@ -296,6 +296,7 @@ static void command_fields(const void *object, struct field_writer *w)
     field_uint(w, "until_ms", cmd->until_ms);
     field_bool(w, "again", cmd->again);
     field_uint(w, "expect", cmd->expect);
+    field_bool(w, "risk_running_twice", cmd->risk_running_twice);
     author_write(w, &cmd->by);
     field_str(w, "name", cmd->name);
     for (const struct field *f = fields_first(cmd->kind); f->key != NULL; f++)
@@ -486,6 +487,7 @@ uint32_t command_read(const struct value *v, struct arena *a, struct command *re
     cmd.until_ms = read_uint(&r, "until_ms", UINT64_MAX);
     cmd.again = read_bool(&r, "again");
     cmd.expect = read_uint(&r, "expect", UINT64_MAX);
+    cmd.risk_running_twice = read_bool(&r, "risk_running_twice");
     author_read(&r, a, &cmd.by);
     cmd.name = read_str(&r, "name");
     for (const struct field *f = fields_first(cmd.kind); f->key != NULL; f++)

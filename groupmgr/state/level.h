@@ -62,6 +62,10 @@ enum { ENDING_SHOWN_LEVEL = 3 };
  * become a witness. The cluster does not start a resource on a node that is no longer one of its
  * possible owners. */
 enum { ABLE_NODES_LEVEL = 3 };
+/* At this level or higher, a node stays a possible owner of a resource whose start there is
+ * planned. If the node loses the resource's type meanwhile, the resource fails instead of starting.
+ */
+enum { PLANNED_START_LEVEL = 4 };
 /* At this level or higher, a cold start begins even if the hosts were never declared down. */
 enum { POWER_CUT_LEVEL = 3 };
 /* At this level or higher, a Failed group that found no other node looks again whenever a node may

@@ -99,6 +99,7 @@ struct resource_record {
     enum cause plan_cause;
     bool waits; /* The start was given up, since a provider would not start. The start is planned
                  * again once a provider starts. */
+    char *former_claim; /* Claim that it ran with on a lost node; NULL: the one that is set. */
     struct resource_record **dependents; /* In an order that differs between replicas. */
     unsigned dependent_count;
     struct timer restart, retry;
