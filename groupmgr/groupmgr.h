@@ -31,7 +31,7 @@
  * 3: what the release after that adds. Whatever is added to commands, properties, the state or
  * the rules after a release gets a new level. Below the new level, this build applies every
  * command exactly as that release does. */
-enum { LEVEL_MIN = 1, LEVEL_MAX = 3 };
+enum { LEVEL_MIN = 1, LEVEL_MAX = 4 };
 
 /* Get the present value of a common property (properties.h): `ret` borrows from the object.
  * False if there is no property of that name. */
