@@ -130,14 +130,7 @@ static void warn_of_removed(struct building *b, const struct property *p,
 static uint32_t take_list(struct building *b, struct property *p, const struct resource *r)
 {
     warn_of_removed(b, p, property_of(r, p->name));
-    /* A node of the last release would refuse to start the resource. */
-    if (cluster_level(state_of(b)) >= TYPES_LEVEL)
-        return fill_items(b, p, property_of(r, p->name));
-    snprintf(b->fault, sizeof b->fault,
-             "%.100s needs functional level %d: `holdfast cluster update-level` once all nodes "
-             "are upgraded",
-             p->name, TYPES_LEVEL);
-    return ERROR_CLUSTER_INCOMPATIBLE_VERSIONS;
+    return fill_items(b, p, property_of(r, p->name));
 }
 
 uint32_t build_resource_secrets(struct building *b, const struct type *t, const struct resource *r)

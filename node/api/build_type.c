@@ -71,6 +71,29 @@ static bool is_removal(const struct property *p, const struct resource *r)
     return false;
 }
 
+/* Refuse `what`, a type or a property, unless all nodes know it. The level never goes down, so an
+ * old copy of the state errs on the safe side. */
+static uint32_t need_level(struct building *b, const char *what, uint32_t level)
+{
+    if (cluster_level(state_of(b)) >= level)
+        return 0;
+    snprintf(b->fault, sizeof b->fault,
+             "%.100s needs functional level %u: `holdfast cluster update-level` once all nodes are "
+             "upgraded",
+             what, (unsigned)level);
+    return ERROR_CLUSTER_INCOMPATIBLE_VERSIONS;
+}
+
+/* An empty value needs no level: the state does not keep it. */
+static uint32_t check_level(struct building *b, const struct type *type, const struct property *p)
+{
+    const struct type_property *known = type_find_property(type, p->name);
+
+    if (known == NULL || (p->type != PROPERTY_DWORD && p->text_len == 0))
+        return 0;
+    return need_level(b, known->name, known->level);
+}
+
 /* Check private properties by the type's table; groupmgr checks the common ones. */
 static uint32_t check_private(struct building *b, const struct type *type, const struct resource *r)
 {
@@ -85,6 +108,8 @@ static uint32_t check_private(struct building *b, const struct type *type, const
         if (code == 0 && !property_is_common(p->name) && !is_removal(p, r))
             code =
                 type_check_property(type, p->name, &map->pairs[i].value, b->fault, sizeof b->fault);
+        if (code == 0)
+            code = check_level(b, type, p);
     }
     return code != 0 ? code : build_resource_secrets(b, type, r);
 }
@@ -195,14 +220,9 @@ uint32_t build_by_new_type(struct building *b, const char *name)
         snprintf(b->fault, sizeof b->fault, "there is no resource type \"%.100s\"", name);
         return ERROR_CLUSTER_RESOURCE_TYPE_NOT_FOUND;
     }
-    if (type->driver != NULL && cluster_level(state_of(b)) < TYPES_LEVEL) {
-        snprintf(b->fault, sizeof b->fault,
-                 "type %s needs functional level %d: `holdfast cluster update-level` once all "
-                 "nodes are upgraded",
-                 type->name, TYPES_LEVEL);
-        return ERROR_CLUSTER_INCOMPATIBLE_VERSIONS;
-    }
-    code = take_name(b, type, name);
+    code = need_level(b, arena_printf(&b->arena, "type %s", type->name), type->level);
+    if (code == 0)
+        code = take_name(b, type, name);
     if (code != 0)
         return code;
     type = newest_type(b, b->cmd.settings.type, kept_type(b, b->cmd.settings.type));

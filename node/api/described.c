@@ -47,7 +47,10 @@ static bool inherit(struct type *t, const struct type *family, struct arena *a)
             all[t->property_count++] = family->properties[i];
         else if (own->kind != family->properties[i].kind)
             return false;
+        else /* A description does not carry levels. */
+            all[own - all].level = family->properties[i].level;
     }
+    t->level = family->level;
     t->driver = family->driver;
     t->ending_ms_for = family->ending_ms_for;
     return true;

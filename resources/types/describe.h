@@ -23,10 +23,13 @@
         .name = name_, .kind = TYPE_DWORD, .max = max_, .default_dword = default_, \
         .default_text = #default_, .description = description_, __VA_ARGS__        \
     }
-#define SWITCH(name_, default_, description_) \
-    NUMBER(name_, default_, 1, description_, .measure = {.words = measure_switch})
-#define SECRETS(description_) TEXTS("Secrets", description_, .secret = true, .assignments = true)
-#define CREDENTIALS SECRETS("files in $CREDENTIALS_DIRECTORY, each NAME=VALUE or NAME=file:/PATH")
+#define SWITCH(name_, default_, description_, ...) \
+    NUMBER(name_, default_, 1, description_, .measure = {.words = measure_switch}, __VA_ARGS__)
+#define SECRETS(description_, ...) \
+    TEXTS("Secrets", description_, .secret = true, .assignments = true, __VA_ARGS__)
+#define CREDENTIALS_WITH(...) \
+    SECRETS("files in $CREDENTIALS_DIRECTORY, each NAME=VALUE or NAME=file:/PATH", __VA_ARGS__)
+#define CREDENTIALS CREDENTIALS_WITH()
 #define MS .measure = {.unit = UNIT_MS}
 
 #endif

@@ -24,12 +24,17 @@ struct type_property {
     struct measure measure;   /* DWORD. */
     const char *default_text; /* For SZ and MULTI_SZ; shown to users for all kinds. Never NULL. */
     const char *description;
+    /* The first functional level at which all nodes know the property; 0: that of its type. A node
+     * cannot start a resource with a property that it does not know, so no call may set it below
+     * this level. tests/resources/levels.c has what each released level knows. */
+    uint32_t level;
 };
 
 struct type {
     const char *name;  /* Canonical: the Windows name where Windows has the type. */
     const char *alias; /* Short name for people. */
     const char *description;
+    uint32_t level;          /* The first functional level at which all nodes know the type. */
     uint32_t looks_alive_ms; /* Poll intervals, unless the resource sets its own. */
     uint32_t is_alive_ms;
     const struct type_property *properties;

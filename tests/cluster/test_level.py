@@ -122,6 +122,23 @@ def test_older_programs_end_and_harm_nothing():
         c.assert_equal_copies()
 
 
+def test_a_new_property_of_an_old_type_waits_for_its_level():
+    with Cluster(1, profile="fast", secured=False) as c:
+        old_cluster(c)
+        client = Client(c)
+        assert client.change("group.create", name="web") == 0
+        new = {"group": "web", "name": "r", "type": "process"}
+        for later in ({"TasksMax": 5}, {"readytcp": "80"}, {"Secrets": ["a=b"]}):
+            assert client.change("resource.create", **new, properties=later) == INCOMPATIBLE
+        assert client.change("resource.create", **new, properties={"User": "bin"}) == 0
+        assert client.change("resource.set", name="r", properties={"TasksMax": 5}) == INCOMPATIBLE
+        assert client.change("resource.set", name="r", properties={"ReadyTcp": ""}) == 0
+
+        restart(c, "n1")
+        c.cli("n1", "cluster", "update-level")
+        c.cli("n1", "resource", "set", "r", "TasksMax=unlimited")
+
+
 def test_a_new_node_must_know_the_level():
     with Cluster(1, profile="fast", secured=False) as c:
         (c.dir / "n2").mkdir()

@@ -28,6 +28,7 @@ const struct type address_type = {
     .name = "IP Address",
     .alias = "address",
     .description = "an IPv4 or IPv6 address that moves with its group",
+    .level = 3,
     .looks_alive_ms = 5000,
     .is_alive_ms = 60000,
     .properties = properties,

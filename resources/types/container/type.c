@@ -35,7 +35,7 @@ static const struct measure_word pulls[] = {{"never", 0}, {"missing", 1}, {"alwa
     .looks_alive_ms = 5000, .is_alive_ms = 60000, .properties = (properties_),    \
     .property_count = COUNT(properties_), .instruction_max = 1,                   \
     .instruction = {.words = kill_or_stop}, .ready_property = "WaitUntilHealthy", \
-    .driver = "container"
+    .driver = "container", .level = 3
 
 static const struct type_property docker_properties[] = {PROPERTIES("/run/docker.sock")};
 static const struct type_property podman_properties[] = {PROPERTIES("/run/podman/podman.sock")};

@@ -43,6 +43,7 @@ const struct type filesystem_type = {
     .name = "File System",
     .alias = "filesystem",
     .description = "a file system that is mounted where its group runs",
+    .level = 3,
     .looks_alive_ms = 5000,
     .is_alive_ms = 60000,
     .properties = properties,

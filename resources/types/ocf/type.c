@@ -44,6 +44,7 @@ const struct type ocf_type = {
     .name = "OCF Agent",
     .alias = "ocf",
     .description = "runs an OCF resource agent, named as ocf:PROVIDER:AGENT",
+    .level = 3,
     .looks_alive_ms = 10000,
     .is_alive_ms = 60000,
     .properties = properties,

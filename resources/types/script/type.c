@@ -24,6 +24,7 @@ const struct type script_type = {
     .name = "Generic Script",
     .alias = "script",
     .description = "calls a program of yours to start, check and stop something",
+    .level = 3,
     .looks_alive_ms = 5000,
     .is_alive_ms = 60000,
     .properties = properties,

@@ -14,6 +14,7 @@ const struct type systemd_type = {
     .name = "Generic Service",
     .alias = "systemd",
     .description = "has systemd start and stop a service unit",
+    .level = 3,
     .looks_alive_ms = 5000,
     .is_alive_ms = 60000,
     .properties = properties,

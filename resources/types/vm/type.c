@@ -43,6 +43,7 @@ const struct type vm_type = {
     .name = "Virtual Machine",
     .alias = "vm",
     .description = "runs a guest of libvirt and QEMU; saves, restores and migrates it",
+    .level = 3,
     .looks_alive_ms = 5000,
     .is_alive_ms = 60000,
     .properties = properties,
