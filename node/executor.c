@@ -310,7 +310,7 @@ static void while_online_pending(struct executor *x, struct local *l, const stru
         return;
     }
     if (l->state == MONITOR_ONLINE)
-        report(x, l, REPORT_ONLINE, 0, l->text, r->operation);
+        report(x, l, REPORT_ONLINE, l->code, l->text, r->operation);
     else if (!local_runs(l))
         report(x, l, end_event(x, l), l->code, l->text, r->operation);
     else if (r->fail_requested)
@@ -332,7 +332,7 @@ static void while_offline_pending(struct executor *x, struct local *l, const str
         return;
     }
     if (l->state == MONITOR_OFFLINE)
-        report(x, l, REPORT_OFFLINE, 0, l->text, r->operation);
+        report(x, l, REPORT_OFFLINE, l->code, l->text, r->operation);
     else if (l->state == MONITOR_FAILED)
         report(x, l, REPORT_FAILED, l->code, l->text, r->operation);
     else if (l->state == MONITOR_ONLINE && knows_outcomes(x))

@@ -42,6 +42,8 @@ struct monitor_resource {
     uint64_t operation; /* Number of the last order, online or offline, that it has followed. */
     enum monitor_resource_state state;
     bool locked;
+    /* In FAILED: why. In OFFLINE: it has not ended as it was told. In ONLINE: it has lost state at
+     * its start, or has stayed online against an order. */
     uint32_t code;
     const char *text; /* "" if none. */
     long pid;         /* Process id of its main process; 0: none. */

@@ -54,6 +54,7 @@
  *   5            knows `configure`
  *   6            knows `destination` and `may_stay`; tells `ended` and `obstacle`; runs drivers
  *   7            knows controls with a time, an output, and the codes of programs
+ *   8            tells with `code` that a start or stop has not gone as it was told
  *
  * A monitor that does not know `budget_ms` uses 0: it ends resources sooner than the other nodes
  * expect, which is safe. One that does not know `may_stay` has no type that could stay. A daemon
@@ -66,7 +67,7 @@
 #include "net/rpc.h"
 #include "resources/monitor.h"
 
-enum { MONITOR_PROTOCOL_VERSION = 1, MONITOR_PROTOCOL_REVISION = 7 };
+enum { MONITOR_PROTOCOL_VERSION = 1, MONITOR_PROTOCOL_REVISION = 8 };
 
 /* Limits for both sides. The answer to `attach` may list the 65536 resources that a node can
  * have. */

@@ -24,6 +24,7 @@ enum { RESERVE_PARTS = 10, RESERVE_MS_MAX = 1000 }; /* See driver_stop_ms(). */
 /* A process is the driver of one resource, so these are the state of the process. */
 static struct driver_message answer;
 static bool answer_is_for_log;
+static bool answer_deviates; /* The code of the answer is from driver_deviate(). */
 static struct pollfd watched[1 + WATCHED_MAX]; /* The first is the link to the monitor. */
 static unsigned watched_count = 1;
 static uint64_t wake_ms; /* 0: none. */
@@ -62,6 +63,7 @@ enum driver_outcome driver_say(enum driver_outcome outcome, uint32_t code, const
     format_struck(answer.text, sizeof answer.text, format, arguments);
     va_end(arguments);
     answer.code = code;
+    answer_deviates = outcome == DRIVER_DONE && code != 0;
     return outcome;
 }
 
@@ -128,10 +130,13 @@ void driver_log(const char *format, ...)
 /* Send the outcome before it is logged: the log's disk may hang. */
 static void finish(struct driver *d, enum driver_news news, enum driver_outcome outcome)
 {
-    tell(news, outcome, answer.code, answer.text);
-    if (outcome != DRIVER_DONE || (answer_is_for_log && answer.text[0] != '\0'))
+    /* A call that succeeds may have got over a failure, whose code must not count. */
+    bool is_plain = outcome == DRIVER_DONE && !answer_deviates;
+
+    tell(news, outcome, is_plain ? 0 : answer.code, answer.text);
+    if (!is_plain || (answer_is_for_log && answer.text[0] != '\0'))
         driver_log("%s", answer.text);
-    answer_is_for_log = false;
+    answer_is_for_log = answer_deviates = false;
     arena_release(&d->call);
 }
 
@@ -212,6 +217,23 @@ uint32_t driver_stop_ms(const struct driver *d, uint32_t stop_ms)
     return due_ms > from_ms && due_ms - from_ms < stop_ms ? (uint32_t)(due_ms - from_ms) : stop_ms;
 }
 
+bool driver_must_stop(const struct driver *d)
+{
+    return d->must_stop || holds_lease_end_ms(d->holds) != 0;
+}
+
+uint32_t driver_time_left_ms(const struct driver *d)
+{
+    uint64_t end_ms = holds_lease_end_ms(d->holds), from_ms = clock_boot_ms() + reserve_ms(d);
+    uint32_t share_ms = holds_stop_share_ms(d->budget_ms), after_ms = d->kill_after_ms;
+
+    if (end_ms == 0)
+        return UINT32_MAX;
+    if (share_ms < after_ms && holds_find(d->holds, HOLD_UNDO, NULL))
+        after_ms = share_ms;
+    return end_ms + after_ms > from_ms ? (uint32_t)(end_ms + after_ms - from_ms) : 0;
+}
+
 bool driver_is_overdue(const struct driver *d)
 {
     return holds_lease_end_ms(d->holds) != 0 && driver_due_ms(d) == 0;
@@ -264,6 +286,8 @@ static bool read_order(struct driver *d, uint64_t offset)
     d->instruction = value_get(order, "instruction");
     d->destination = text_in(order, "destination");
     d->destination_host = text_in(order, "destination_host");
+    if (!value_get_bool(order, "must_stop", &d->must_stop))
+        d->must_stop = false;
     if (offset != HOLDS_FIRST_ORDER)
         return true;
     d->properties = d->newest;
@@ -275,6 +299,8 @@ static bool read_order(struct driver *d, uint64_t offset)
     d->id = value_number(order, "id");
     d->token = value_number(order, "token");
     d->budget_ms = (uint32_t)value_number(order, "budget_ms");
+    if (!value_get_u32(order, "kill_after_ms", &d->kill_after_ms))
+        d->kill_after_ms = d->budget_ms;
     d->type = d->type_name != NULL ? type_find(d->type_name) : NULL;
     return d->type != NULL && d->dir != NULL;
 }

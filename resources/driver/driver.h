@@ -35,6 +35,8 @@ struct driver {
     uint64_t id;
     uint64_t token;                 /* Fencing token of the group. */
     uint32_t budget_ms;             /* TerminateBudget. */
+    uint32_t kill_after_ms;         /* Use driver_time_left_ms(). */
+    bool must_stop;                 /* Use driver_must_stop(). */
     const struct value *properties; /* The properties that the resource came online with. */
     const struct value *newest;     /* The current properties in offline(); else `properties`. */
     /* The instruction for this type in the call's property list, a number or a text; NULL: none. */
@@ -80,6 +82,11 @@ int driver_main(int argc, char **argv, const struct driver_ops *ops);
 enum driver_outcome driver_say(enum driver_outcome outcome, uint32_t code, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
 #define driver_fail(code, ...) driver_say(DRIVER_FAILED, code, __VA_ARGS__)
+/* End online() or offline() with success, but not as it was told: the resource runs but has lost
+ * state that it was to resume, or it has ended in another way than the chosen one. The operation
+ * fails with `code`, which is not 0. The text says what happened instead, and why. A monitor of
+ * 0.1.0 (level 3) passes on only the text. */
+#define driver_deviate(code, ...) driver_say(DRIVER_DONE, code, __VA_ARGS__)
 /* Have the text of the answer written to the resource's log, as that of a failure always is. */
 void driver_log_answer(void);
 /* Append to the text of the answer. */
@@ -108,6 +115,17 @@ void driver_wake_in(uint32_t ms);
  * that is ending, and would keep it for ever. Both need a HOLD_UNDO. */
 uint32_t driver_undo_ms(const struct driver *d, uint32_t stop_ms);
 void driver_undo_timed_out(const struct driver *d, uint32_t stop_ms);
+
+/* In offline(): return whether the stop is unavoidable, so that DRIVER_STAYS_ONLINE would get the
+ * resource killed. That is so when the node stops, the group fails over, or the lease has ended. If
+ * the chosen way fails then, take the gentlest one that driver_time_left_ms() allows, and answer
+ * with driver_deviate(). The result may become true during the call. If the driver misses that and
+ * answers DRIVER_STAYS_ONLINE, offline() comes again with the same instruction. */
+bool driver_must_stop(const struct driver *d);
+/* In offline(): get the time until the resource is killed, less a little for the answer. UINT32_MAX
+ * until the lease ends: only the resource's own time-outs count then. The lease may end during a
+ * long step, so ask again every 100 ms or so. */
+uint32_t driver_time_left_ms(const struct driver *d);
 
 /* Get when the TerminateBudget is used up, by clock_boot_ms(). 0: the lease has not ended, there is
  * no budget, or it is too late to keep it. */

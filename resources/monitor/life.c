@@ -79,6 +79,7 @@ struct life *life_new(const struct unit_env *env, const struct monitor_order *or
     c->id = order->id;
     c->token = order->token;
     c->budget_ms = order->budget_ms;
+    c->kill_after_ms = order->budget_ms != 0 ? (uint32_t)life_hard_ms(l) : 0;
     if (env->cgroup_prefix != NULL)
         c->cgroup = arena_printf(&l->arena, "%s%" PRIu64 "-%" PRIu64, env->cgroup_prefix, order->id,
                                  order->operation);

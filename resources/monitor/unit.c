@@ -164,10 +164,10 @@ static void unit_on_checkpoint(uint32_t checkpoint, void *data)
 
 /* ------------------------------------------------------ events of the handler */
 
-static void unit_on_offline(struct unit *u, const char *text)
+static void unit_on_offline(struct unit *u, uint32_t code, const char *text)
 {
     if (u->state == MONITOR_OFFLINE_PENDING) {
-        unit_over(u, MONITOR_OFFLINE, 0, text);
+        unit_over(u, MONITOR_OFFLINE, code, text);
     } else {
         char *end_text = u->end_text;
 
@@ -218,11 +218,11 @@ static void unit_on_status(enum handler_status status, uint32_t code, const char
         if (u->state != MONITOR_ONLINE_PENDING)
             return;
         stop_timers(u);
-        unit_enter(u, MONITOR_ONLINE, 0, text);
+        unit_enter(u, MONITOR_ONLINE, code, text);
         unit_plan_checks(u);
         return;
     case HANDLER_OFFLINE:
-        unit_on_offline(u, text);
+        unit_on_offline(u, code, text);
         return;
     case HANDLER_CANNOT_ONLINE_HERE:
     case HANDLER_CANNOT_ONLINE_ANYWHERE:
@@ -357,6 +357,7 @@ void unit_offline(struct unit *u, const struct monitor_stop *stop)
         if (stop->properties != NULL)
             life_renew(u->life, stop->properties->data, stop->properties->len);
         life_set_destination(u->life, stop->destination, stop->destination_host);
+        u->life->context.must_stop = !u->may_stay;
         unit_limit_stop(u, stop->pending_timeout_ms);
         u->checkpoint = 0;
         unit_enter(u, MONITOR_OFFLINE_PENDING, 0, "");

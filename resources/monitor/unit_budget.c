@@ -20,6 +20,7 @@ static void unit_stop_until(struct unit *u, uint64_t hard_ms, uint32_t code, con
         return;
     }
     unit_begin_end(u, MONITOR_FAILED, code, text);
+    u->life->context.must_stop = true;
     if (u->life->context.type->ends_at_once) {
         u->terminated = true;
         u->life->ops->terminate(u->handler);

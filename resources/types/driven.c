@@ -81,7 +81,7 @@ static void on_end_step(uv_timer_t *timer)
     struct handler *h = timer->data;
 
     if (h->driver.holds_fd < 0 || holds_are_empty(h->driver.holds_fd)) {
-        driven_status(h, HANDLER_OFFLINE, 0, h->text[0] != '\0' ? h->text : "offline");
+        driven_status(h, HANDLER_OFFLINE, h->end_code, h->text[0] != '\0' ? h->text : "offline");
         return;
     }
     h->plan.only_undo = true;

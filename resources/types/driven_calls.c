@@ -117,6 +117,7 @@ static void hear_answer(struct handler *h, const struct driver_message *m)
     } else if (m->value != DRIVER_DONE) {
         hear_trouble(h, m);
     } else if (verb == DRIVER_OFFLINE) {
+        h->end_code = m->code;
         driven_end(h, false, m->text);
     } else if (verb == DRIVER_FIND) {
         h->knows = true;
@@ -124,7 +125,7 @@ static void hear_answer(struct handler *h, const struct driver_message *m)
     } else {
         h->knows = true;
         h->state = DRIVEN_ONLINE;
-        driven_status(h, HANDLER_ONLINE, 0, m->text[0] != '\0' ? m->text : "online");
+        driven_status(h, HANDLER_ONLINE, m->code, m->text[0] != '\0' ? m->text : "online");
     }
 }
 

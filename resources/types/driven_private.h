@@ -42,6 +42,7 @@ struct handler {
     uint64_t again_ms;
     enum handler_status failure; /* A failure that is reported from the loop, with `code`. */
     uint32_t code;
+    uint32_t end_code; /* Is reported with OFFLINE: the resource has not ended as it was told. */
     char text[DRIVER_TEXT_BYTES + 128]; /* The driver's present step, or its last answer. */
 };
 

@@ -5,7 +5,8 @@
  * descriptors of resources/run/guardian.h. Its orders are in the file of holds, as MessagePack:
  *
  *   {type, node, group, resource, dir, cgroup, id, token, budget_ms, properties,
- *    instruction: a number or a text, if one was given, destination, destination_host}
+ *    instruction: a number or a text, if one was given, destination, destination_host,
+ *    kill_after_ms, must_stop}
  *
  * The first order is that to come online. After an upgrade a monitor is older than the drivers
  * that it starts: numbers stay, members are only added at the end, and each side ignores what it
@@ -30,7 +31,7 @@ struct driver_call {
 };
 
 enum driver_outcome {
-    DRIVER_DONE = 1,
+    DRIVER_DONE = 1, /* With a code: not as it was told; see driver_deviate(). */
     DRIVER_FAILED,
     DRIVER_NOT_HERE,     /* online(): it is useless to try again on this node. */
     DRIVER_NOWHERE,      /* online(): it is useless to try again on any node. */

@@ -34,7 +34,7 @@ uint64_t driver_order_append(int fd, const struct handler_context *c, const uint
     uint64_t offset;
 
     msgpack_sink_init(&m, &order);
-    sink_map(s, instructed || preset != NULL ? 13 : 12);
+    sink_map(s, instructed || preset != NULL ? 15 : 14);
     sink_kv_str(s, "type", c->type_name);
     sink_kv_str(s, "node", c->node);
     sink_kv_str(s, "group", c->group);
@@ -44,6 +44,8 @@ uint64_t driver_order_append(int fd, const struct handler_context *c, const uint
     sink_kv_uint(s, "id", c->id);
     sink_kv_uint(s, "token", c->token);
     sink_kv_uint(s, "budget_ms", c->budget_ms);
+    sink_kv_uint(s, "kill_after_ms", c->kill_after_ms);
+    sink_kv_bool(s, "must_stop", c->must_stop);
     sink_kv_str(s, "destination", c->destination);
     sink_kv_str(s, "destination_host", c->destination_host);
     sink_str(s, "properties");

@@ -23,17 +23,22 @@
 struct handler;
 
 enum handler_status {
-    HANDLER_ONLINE,  /* Answers online(). */
-    HANDLER_OFFLINE, /* Answers offline() and terminate(): no process of the resource is left. */
-    HANDLER_FAILED,  /* May come at any time: the resource failed, `code` and `text` say how. Its
-                      * processes may still run: the monitor always answers with terminate(). */
+    /* Answers online(). With a `code`, the resource runs, but has lost state that it was to resume.
+     * The operation then fails with that code and `text`. */
+    HANDLER_ONLINE,
+    /* Answers offline() and terminate(): no process of the resource is left. With a `code` in
+     * answer to offline(), the resource has not ended as it was told: it was killed, or a harder
+     * way was taken. `text` says what happened instead, and the operation fails with both. */
+    HANDLER_OFFLINE,
+    HANDLER_FAILED, /* May come at any time: the resource failed, `code` and `text` say how. Its
+                     * processes may still run: the monitor always answers with terminate(). */
     /* As HANDLER_FAILED, but only in answer to online(): */
     HANDLER_CANNOT_ONLINE_HERE,     /* It is useless to try again on this node
                                      * (ClusterResourceCannotComeOnlineOnThisNode). */
     HANDLER_CANNOT_ONLINE_ANYWHERE, /* It is useless to try again on any node (...OnAnyNode). */
     /* Only in answer to offline(): the resource could not be stopped as asked, and works on. `code`
-     * and `text` say why. If the stop is a must, the monitor answers with terminate(). Otherwise
-     * the life goes on as after HANDLER_ONLINE, and offline() may come again. */
+     * and `text` say why. If offline() came with `must_stop`, the monitor answers with terminate().
+     * Otherwise the life goes on as after HANDLER_ONLINE, and offline() may come again. */
     HANDLER_STAYS_ONLINE,
     /* Only while online: the resource has stopped by itself, and that is no failure. The monitor
      * answers with terminate(). */
@@ -73,6 +78,14 @@ struct handler_context {
     uint64_t token;     /* Fencing token of the group. */
     const char *cgroup; /* Path of a cgroup that this life may make; NULL: none. */
     uint32_t budget_ms; /* Time to end the resource after the end of the lease; 0: at once. */
+    /* When the monitor kills the resource, counted from the end of the lease; at most `budget_ms`.
+     */
+    uint32_t kill_after_ms;
+    /* During offline(): the stop is unavoidable, for example because the node stops or the lease
+     * has ended. If the chosen way fails, take the gentlest one that is left, and report OFFLINE
+     * with a code. If this becomes true during a stop that ends with STAYS_ONLINE, offline() comes
+     * again from inside that callback, with the same instructions. */
+    bool must_stop;
     const struct type *type;
     const char *type_name; /* As the resource has it: a member of a family has its own name. */
     /* During offline(): the node that the group moves to, and its host. NULL: it does not move.
