@@ -101,6 +101,9 @@ WITHOUT = """getty.target timers.target remote-fs.target paths.target cryptsetup
 # packages that would have to be downloaded apt knows nothing.
 WITHOUT_FILES = ["/usr/sbin/policy-rc.d", "/var/lib/man-db/auto-update", "/var/lib/apt/lists"]
 
+# What a Holdfast on the machine below has stored. Its logins would lead the command elsewhere.
+WITHOUT_FILES += ["/root/.config/holdfast", "/etc/holdfast", "/var/lib/holdfast"]
+
 
 def wait_for(condition: Callable[[], Got], what: str, seconds: float = 30) -> Got:
     end = time.monotonic() + seconds
