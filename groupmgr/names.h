@@ -225,6 +225,7 @@ enum cause {
     CAUSE_INVITED,
     CAUSE_INVITATION_REVOKED,
     CAUSE_LINK_CHANGED, /* A node reports that an adapter has got or lost its link. */
+    CAUSE_RULES_CUT_OFF, /* The rules did not come to an end: a fault in Holdfast. */
     CAUSE_COUNT
 };
 /* True if `cause` says why a node lost its lease. */

@@ -80,6 +80,11 @@ enum { UNWANTED_START_LEVEL = 3 };
 enum { LATER_MAX_LEVEL = 3 };
 /* At this level or higher, the state has the settings that a resource runs with: in_force.h. */
 enum { IN_FORCE_LEVEL = 3, IN_FORCE_MAX = 2 * PROPERTIES_PER_RESOURCE_MAX + 64 };
+/* At this level or higher, groups that lack room at the same time each get their own victims. At
+ * lower levels, all count on the room of the first victim. */
+enum { OWN_VICTIMS_LEVEL = 4 };
+/* At this level or higher, the event of a cut (effort.h) has a cause of its own. */
+enum { CUT_OFF_CAUSE_LEVEL = 4 };
 
 /* For NODE_UP and NODE_JOIN: level_check_node() checks that the node `name` knows the cluster's
  * level. level_note() stores the levels that the node knows. */

@@ -164,6 +164,7 @@ static const struct {
     [CAUSE_INVITED] = {"invited", "an invitation was made"},
     [CAUSE_INVITATION_REVOKED] = {"invitation-revoked", "an invitation was revoked"},
     [CAUSE_LINK_CHANGED] = {"link-changed", "an adapter has got or lost its link"},
+    [CAUSE_RULES_CUT_OFF] = {"rules-cut-off", "the cluster's rules were cut off"},
     [CAUSE_TYPES_CHANGED] = {"types-changed", "resource types were installed or removed"},
     [CAUSE_RENAMED] = {"renamed", "a client gave it another name"},
     [CAUSE_LAPSE_MONITOR_KILLED] = {"lapse-monitor-killed",
