@@ -124,7 +124,7 @@ GROUPMGR  := $(call objects,$(call sources,groupmgr))
 CONSENSUS := $(call objects,$(call sources,consensus))
 # The descriptions of the types are plain data, which every program may link.
 TYPES_DATA := resources/types/types.c resources/types/properties.c resources/types/encoding.c \
-    resources/types/claim.c $(wildcard resources/types/*/type.c) resources/types/address/given.c
+    $(wildcard resources/types/*/type.c) resources/types/address/given.c
 # A type's folder without a driver.c holds a handler that is a part of the monitor.
 HANDLERS  := $(filter-out $(patsubst %driver.c,%,$(wildcard resources/types/*/driver.c)),$(wildcard resources/types/*/))
 HANDLERS  := $(wildcard $(addsuffix *.c,$(HANDLERS)))
@@ -137,7 +137,7 @@ CLUSAPI   := $(call objects,$(call sources,clusapi))
 WEB       := $(call objects,$(filter-out %/main.c,$(call sources,web))) $(BUILD)/web/page.o
 # What properties there are and what they mean, as plain data: for the command.
 PROPERTIES := $(call objects,groupmgr/state/common_table.c groupmgr/state/common_meaning.c \
-    groupmgr/state/expression.c $(TYPES_DATA))
+    groupmgr/state/claim.c groupmgr/state/expression.c $(TYPES_DATA))
 # The table of calls without its handlers, and the check of parameters: for holdfast-web.
 CALLS     := $(BUILD)/node/api/table_without_handlers.o $(BUILD)/node/api/check_parameters.o
 # What the client side needs of net/: no libuv.

@@ -110,6 +110,8 @@ int cli_change(struct cli *cli, struct call *call, int status, const struct chan
     }
     if (cli_has(cli, OPTION_EXPECT)) /* The parser has checked it. */
         call_uint(call, "expect", strtoull(cli->options[OPTION_EXPECT], NULL, 10));
+    if (cli_has(cli, OPTION_RISK_TWICE))
+        call_true(call, "risk_running_twice");
     if (call->explain == NULL)
         call->explain = explain_busy;
     status = cli_call(cli, call, about, &cli->arena, &answer);

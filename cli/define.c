@@ -125,6 +125,7 @@ static int make_plan(struct connection *c, struct planned *ret)
     *ret = (struct planned){.path = reads_input(cli) ? "standard input" : cli->operand};
     if (cli_has(cli, OPTION_INDEX)) /* The parser has checked it. */
         ret->approved_index = strtoull(cli->options[OPTION_INDEX], NULL, 10);
+    ret->risk_running_twice = cli_has(cli, OPTION_RISK_TWICE);
     int status = read_text(cli, ret->path, &text);
     if (status == CLI_DONE && (!planned_read(&c->remote, ret, (const char *)text.data, text.len) ||
                                !planned_make(&c->remote, ret, cli_has(cli, OPTION_DELETE))))

@@ -1,4 +1,6 @@
 /* Makes the plan of a definition, and tells it as a tree. */
+#include <string.h>
+
 #include "base/error.h"
 #include "definition/calls.h"
 
@@ -29,6 +31,19 @@ bool planned_read(struct remote *r, struct planned *p, const char *text, size_t 
     return false;
 }
 
+static bool may_run_twice(const struct step *step)
+{
+    static const char *const methods[] = {
+        "group.delete",    "group.online",    "group.set",    "resource.create",
+        "resource.delete", "resource.online", "resource.set",
+    };
+
+    for (size_t i = 0; i < sizeof methods / sizeof methods[0]; i++)
+        if (strcmp(step->method, methods[i]) == 0)
+            return true;
+    return false;
+}
+
 bool planned_make(struct remote *r, struct planned *p, bool deletes)
 {
     struct cluster_answers answers;
@@ -47,6 +62,9 @@ bool planned_make(struct remote *r, struct planned *p, bool deletes)
                   fault.remedy);
         return false;
     }
+    for (unsigned i = 0; p->risk_running_twice && i < p->plan.step_count; i++)
+        if (may_run_twice(&p->plan.steps[i]))
+            tree_put(r->arena, &p->plan.steps[i].params, "risk_running_twice", tree_bool(true));
     conditions_gather(r->arena, p, &answers);
     if (!conditions_check(r, p, &answers) || !planned_rehearse(r, p, &answers))
         return false;

@@ -7,7 +7,7 @@
 #include "base/error.h"
 #include "base/text.h"
 #include "definition/calls.h"
-#include "resources/types/claim.h"
+#include "groupmgr/claim.h"
 
 static void add(struct arena *a, struct planned *p, const char *about, const char *text)
 {

@@ -3,6 +3,7 @@
 #include "groupmgr/commands/access.h"
 #include "groupmgr/commands/condition.h"
 #include "groupmgr/commands/handlers.h"
+#include "groupmgr/double_run.h"
 #include "groupmgr/rules/auto_start.h"
 #include "groupmgr/rules/clock.h"
 #include "groupmgr/rules/cold_start.h"
@@ -185,6 +186,8 @@ static void dispatch(struct cluster *c, const struct command *cmd, struct reply 
     if (reply->code != 0)
         return;
     reply->code = condition_check(c, cmd, reply);
+    if (reply->code == 0 && c->level >= DOUBLE_RUN_LEVEL && !cmd->risk_running_twice)
+        reply->code = double_run_check(c, cmd, reply);
     if (reply->code != 0)
         return;
     c->by = authorship_of(c, cmd);

@@ -67,6 +67,8 @@ static const struct advice {
     {ERROR_SHARING_PAUSED, "resume it with POST /api/v1/nodes/NODE/resume, or wait until it has "
                            "joined a majority"},
     {ERROR_CANT_EVICT_ACTIVE_NODE, "drain it first: POST /api/v1/nodes/NODE/pause with `drain`"},
+    {ERROR_CLUSTER_NODE_ISOLATED, "wait until the node is fenced or back; `risk_running_twice` "
+                                  "overrides this, and can destroy shared data"},
     {ERROR_DIR_NOT_EMPTY, "delete its resources first"},
     {ERROR_DEPENDENT_RESOURCE_EXISTS, "first remove their dependencies, or delete them"},
     {ERROR_CLUSTER_GROUP_BUSY, "wait for the operation that GET /api/v1/operations lists"},

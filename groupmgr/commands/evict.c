@@ -14,6 +14,7 @@
 #include "groupmgr/rules/placement.h"
 #include "groupmgr/rules/quarantine.h"
 #include "groupmgr/rules/rescue.h"
+#include "groupmgr/rules/terminate_budget.h"
 #include "groupmgr/rules/transfer.h"
 #include "groupmgr/state/access_list.h"
 #include "groupmgr/state/changed.h"
@@ -61,7 +62,7 @@ static uint32_t group_check(const struct cluster *c, const struct group_record *
     if (!force)
         return refuse(reply, ERROR_CANT_EVICT_ACTIVE_NODE, "%s owns %s", n->node.name,
                       g->group.name);
-    if (g->group.ending_ms != 0)
+    if (c->level < DOUBLE_RUN_LEVEL && g->group.ending_ms != 0)
         return refuse(reply, ERROR_CANT_EVICT_ACTIVE_NODE,
                       "%s may still be ending %s: wait, or say with `fence confirm` that it is off",
                       n->node.name, g->group.name);
@@ -105,7 +106,8 @@ static uint32_t evict_check(const struct cluster *c, const struct command *cmd, 
         return refuse(reply, ERROR_HOST_NODE_NOT_AVAILABLE, "%s is the last node", n->node.name);
     if (node_is_being_fenced(n))
         return refuse(reply, ERROR_CANT_EVICT_ACTIVE_NODE, "%s is being fenced", n->node.name);
-    if (n->group_count > 0 && node_awaits_fencing(c, &n->node))
+    /* At later levels, double_run_check() has asked this, and for the budgets of the groups. */
+    if (c->level < DOUBLE_RUN_LEVEL && n->group_count > 0 && node_awaits_fencing(c, &n->node))
         return refuse(reply, ERROR_CANT_EVICT_ACTIVE_NODE,
                       "%s could not be fenced: switch it off, and say so with `fence confirm`",
                       n->node.name);
@@ -281,9 +283,12 @@ uint32_t apply_node_evict(struct cluster *c, const struct command *cmd, struct r
     if ((cmd->evict.flags & NODE_EVICT_REPLACE) != 0)
         return node_vacate(c, n, reply);
     /* If the node is up, evict_check() has found that its groups do not run. So they need not wait
-     * for fencing, even if an earlier fencing failed. */
-    if (node_is_up(n))
+     * for fencing, even if an earlier fencing failed. If it is down and its groups still wait, the
+     * client has accepted the risk. */
+    if (node_is_up(n) || c->level >= DOUBLE_RUN_LEVEL) {
         fencing_forget(n);
+        endings_forget(c, n);
+    }
     node_retire(c, n, CAUSE_EVICTED);
     node_depart(c, n, NULL, CAUSE_EVICTED);
     members_review(c);

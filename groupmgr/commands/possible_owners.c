@@ -4,6 +4,7 @@
 
 #include "groupmgr/commands/handlers.h"
 #include "groupmgr/state/changed.h"
+#include "groupmgr/state/level.h"
 #include "groupmgr/state/predicates.h"
 #include "groupmgr/state/refuse.h"
 #include "groupmgr/state/transition.h"
@@ -33,6 +34,35 @@ static void owners_changed(struct cluster *c, struct resource_record *r)
     resource_note(c, r, CAUSE_CONFIGURED);
     group_touch(c, group_record(r->resource.group), CAUSE_CONFIGURED);
     room_need_less(c, group_record(r->resource.group));
+}
+
+static bool leaves_out(const struct cluster *c, const struct command *cmd,
+                       const struct node_record *n)
+{
+    if (cmd->kind == COMMAND_RESOURCE_REMOVE_OWNER)
+        return find_node_by_name(c, cmd->possible_owner.node) == n;
+    if (!cmd->settings.has_owners)
+        return false;
+    for (unsigned i = 0; i < cmd->settings.owners.count; i++)
+        if (find_node_by_name(c, cmd->settings.owners.items[i]) == n)
+            return false;
+    return cmd->settings.owners.count > 0;
+}
+
+uint32_t planned_start_check(const struct cluster *c, const struct command *cmd,
+                             struct reply *reply)
+{
+    bool sets_owners =
+        cmd->kind == COMMAND_RESOURCE_SET || cmd->kind == COMMAND_RESOURCE_REMOVE_OWNER;
+    const struct resource_record *r = sets_owners ? find_resource_by_name(c, cmd->name) : NULL;
+
+    if (r == NULL || r->plan != PLAN_START || resource_runs(r))
+        return 0;
+    const struct node_record *owner = group_record(r->resource.group)->owner;
+    if (!leaves_out(c, cmd, owner))
+        return 0;
+    return refuse(reply, ERROR_INVALID_STATE, "%s is about to start on %s", r->resource.name,
+                  owner->node.name);
 }
 
 /* ----------------------------------------------------------- a list at once */
@@ -132,6 +162,10 @@ uint32_t apply_resource_remove_owner(struct cluster *c, const struct command *cm
                       n->node.name, r->resource.name);
     if (resource_runs(r) && r->resource.group->owner == n->node.id)
         return refuse(reply, ERROR_INVALID_STATE, "%s runs on %s", r->resource.name, n->node.name);
+    if (c->level >= PLANNED_START_LEVEL)
+        code = planned_start_check(c, cmd, reply);
+    if (code != 0)
+        return code;
     ids = xcalloc(c->node_count, sizeof *ids);
     for (unsigned i = 0; i < c->node_count; i++)
         if (c->nodes[i] != n && resource_possible_on(&r->resource, c->nodes[i]->node.id))

@@ -68,9 +68,8 @@ static uint32_t groups_check(const struct group_record *from, const struct group
 
     if (code == 0)
         code = group_idle_check(to, reply);
-    /* While the resource may still run on a lost node, the new group must not start it
-     * elsewhere. */
-    if (code == 0 && group_may_still_run(from))
+    /* At later levels, double_run_check() has asked this. */
+    if (code == 0 && from->cluster->level < DOUBLE_RUN_LEVEL && group_may_still_run(from))
         code = refuse(reply, ERROR_INVALID_STATE, "%s may still run on %s, which is down",
                       from->group.name, from->owner->node.name);
     if (code != 0)

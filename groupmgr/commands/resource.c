@@ -4,13 +4,16 @@
 #include "groupmgr/commands/handlers.h"
 #include "groupmgr/commands/persistent.h"
 #include "groupmgr/commands/possible_owners.h"
+#include "groupmgr/double_run.h"
 #include "groupmgr/state/changed.h"
 #include "groupmgr/state/in_force.h"
+#include "groupmgr/state/level.h"
 #include "groupmgr/state/predicates.h"
 #include "groupmgr/state/property.h"
 #include "groupmgr/state/record.h"
 #include "groupmgr/state/refuse.h"
 #include "groupmgr/state/refused_nodes.h"
+#include "groupmgr/state/resource_claim.h"
 #include "groupmgr/state/settings_text.h"
 #include "groupmgr/state/transition.h"
 #include "groupmgr/state/type_descriptions.h"
@@ -123,6 +126,8 @@ uint32_t apply_resource_set(struct cluster *c, const struct command *cmd, struct
         code = resource_properties_check(c, r, &cmd->settings.properties, reply);
     if (code == 0 && cmd->settings.has_owners)
         code = owners_check(c, r, &cmd->settings.owners, reply);
+    if (code == 0 && c->level >= PLANNED_START_LEVEL)
+        code = planned_start_check(c, cmd, reply);
     if (code == 0)
         code = persistent_check(c, group_record(r->resource.group), cmd, reply);
     if (code != 0)
@@ -132,6 +137,8 @@ uint32_t apply_resource_set(struct cluster *c, const struct command *cmd, struct
         owners_set(c, r, &cmd->settings.owners);
     description_keep(c, r->resource.type, cmd->settings.described.data,
                      cmd->settings.described.len);
+    if (resource_may_still_run(&r->resource))
+        claim_keep(c, r);
     in_force_keep(c, r, &cmd->settings.properties);
     for_handler = resource_properties_set(c, r, &cmd->settings.properties);
     in_force_settle(c, r);

@@ -1,6 +1,7 @@
 #include "groupmgr/rules/dependency_order.h"
 
 #include "groupmgr/rules/drain.h"
+#include "groupmgr/rules/failure.h"
 #include "groupmgr/rules/preempt.h"
 #include "groupmgr/rules/queue.h"
 #include "groupmgr/rules/transfer.h"
@@ -159,6 +160,22 @@ static void end_waits(struct cluster *c, struct group_record *g)
     } while (ended);
 }
 
+/* Every start passes here, so this check holds whatever has changed since the start was planned. A
+ * resource that may not start fails: its operation says so, and its group can fail over. */
+static void start(struct cluster *c, struct resource_record *r)
+{
+    const struct resource *res = &r->resource;
+
+    if (c->level < PLANNED_START_LEVEL || resource_may_start_here(r))
+        resource_enter(c, r, RESOURCE_ONLINE_PENDING, r->plan_cause);
+    else if (resource_possible_on(res, res->group->owner))
+        resource_fails(c, r, CAUSE_CANNOT_ONLINE_HERE, ERROR_CLUSTER_RESTYPE_NOT_SUPPORTED,
+                       "not started: the node no longer has its type");
+    else
+        resource_fails(c, r, CAUSE_CANNOT_ONLINE_HERE, ERROR_HOST_NODE_NOT_RESOURCE_OWNER,
+                       "not started: the node is no longer a possible owner");
+}
+
 static void walk(struct cluster *c, struct group_record *g)
 {
     drop_vain_starts(c, g);
@@ -169,7 +186,7 @@ static void walk(struct cluster *c, struct group_record *g)
         if (resource_may_stop(r))
             resource_enter(c, r, RESOURCE_OFFLINE_PENDING, r->plan_cause);
         else if (resource_may_start(r))
-            resource_enter(c, r, RESOURCE_ONLINE_PENDING, r->plan_cause);
+            start(c, r);
     }
 }
 

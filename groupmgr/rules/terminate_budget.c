@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "groupmgr/double_run.h"
 #include "groupmgr/rules/rescue.h"
 #include "groupmgr/state/digest.h"
 #include "groupmgr/state/level.h"
@@ -27,6 +28,21 @@ static void budgets_settle(struct cluster *c, struct group_record *g)
 bool group_may_still_run(const struct group_record *g)
 {
     return g->group.ending_ms != 0 || node_awaits_fencing(g->cluster, &g->owner->node);
+}
+
+bool resource_may_still_run(const struct resource *r)
+{
+    const struct group_record *g = group_record(r->group);
+    const struct node *owner = &g->owner->node;
+
+    if (!group_may_still_run(g))
+        return false;
+    if (resource_may_be_ending(r))
+        return true;
+    /* A resource that was lost with an earlier owner is known to have ended. */
+    if (r->why.cause != CAUSE_NODE_LEASE_EXPIRED || r->why.index < owner->why.index)
+        return false;
+    return node_awaits_fencing(g->cluster, owner) || r->budget_ms > 0;
 }
 
 /* Get the running resource with the longest budget; NULL: none has one. */

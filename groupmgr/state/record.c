@@ -425,6 +425,7 @@ static void resource_free(struct cluster *c, struct resource_record *r)
     free(r->resource.type);
     resource_set_text(&r->resource, NULL);
     free(r->resource.obstacle);
+    free(r->former_claim);
     free(r->resource.providers);
     free(r->resource.expression);
     free(r->resource.possible);

@@ -236,6 +236,7 @@ static bool resource_read_life(struct field_reader *r, struct resource_record *r
     res->status_code = read_u32(r, "status_code");
     resource_set_text(res, read_str(r, "status_text"));
     res->obstacle = xstrdup(read_str(r, "obstacle"));
+    record->former_claim = xstrdup(read_str(r, "former_claim"));
     record->plan = (enum plan)read_uint(r, "plan", PLAN_CYCLE);
     record->plan_cause = (enum cause)read_uint(r, "plan_cause", CAUSE_COUNT - 1);
     record->waits = read_bool(r, "waits");

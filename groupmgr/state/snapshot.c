@@ -251,6 +251,7 @@ static void resource_fields(const void *object, struct field_writer *w)
     field_uint(w, "status_code", r->status_code);
     field_str(w, "status_text", r->status_text);
     field_str(w, "obstacle", r->obstacle);
+    field_str(w, "former_claim", record->former_claim);
     field_uint(w, "plan", (uint64_t)record->plan);
     field_uint(w, "plan_cause", (uint64_t)record->plan_cause);
     field_bool(w, "waits", record->waits);

@@ -10,6 +10,7 @@
 #include "groupmgr/state/level.h"
 #include "groupmgr/state/network.h"
 #include "groupmgr/state/predicates.h"
+#include "groupmgr/state/resource_claim.h"
 #include "groupmgr/state/waiting.h"
 
 struct why why_now(const struct cluster *c, enum cause cause)
@@ -110,6 +111,8 @@ static bool resource_may_enter(const struct resource_record *r, enum resource_st
         return resource_runs(r);
     if (next == RESOURCE_ONLINE && cause == CAUSE_STAYED_ONLINE)
         return r->resource.state == RESOURCE_OFFLINE_PENDING;
+    if (next == RESOURCE_FAILED && cause == CAUSE_CANNOT_ONLINE_HERE && r->plan == PLAN_START)
+        return true; /* It may fail before it was started. */
     return (resource_next[SLOT(r->resource.state)] & (1u << SLOT(next))) != 0;
 }
 
@@ -196,6 +199,10 @@ static void resource_move(struct cluster *c, struct resource_record *r, enum res
     /* Clear the marks that the handler or an operator has set when the resource stops or fails. */
     if (next != RESOURCE_ONLINE)
         res->locked = res->fail_requested = res->embedded_failure = false;
+    /* On a lost node the resource may run on, with the settings that are forgotten below. */
+    claim_forget(r);
+    if (res->in_force_count > 0 && (cause == CAUSE_NODE_LEASE_EXPIRED || cause == CAUSE_RECOVERED))
+        claim_keep(c, r);
     if (!resource_runs(r)) {
         res->terminate = false;
         in_force_forget(res);

@@ -409,6 +409,7 @@ void build_warn(struct building *b, const char *text)
 uint32_t build_command(struct building *b, const struct method *m)
 {
     b->cmd.kind = m->command;
+    value_get_bool(b->params, "risk_running_twice", &b->cmd.risk_running_twice);
     if (param_is_given(b->params, "expect") &&
         (!value_get_uint(b->params, "expect", &b->cmd.expect) || b->cmd.expect == 0)) {
         snprintf(b->fault, sizeof b->fault, "`expect` is a changed_index, a number from 1 on");

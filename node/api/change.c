@@ -8,6 +8,8 @@
 #include "base/error.h"
 #include "base/log.h"
 #include "base/memory.h"
+#include "groupmgr/double_run.h"
+#include "groupmgr/early_check.h"
 #include "net/msgpack.h"
 #include "node/api/build.h"
 #include "node/api/connection.h"
@@ -143,6 +145,24 @@ static void submit(struct building *b, const struct request *r)
     }
 }
 
+/* Refuse what the level in force lets pass, and warn of a risk that the caller has accepted. */
+static uint32_t check_safety(struct building *b)
+{
+    struct cluster *c = replica_cluster(b->api->config.replica);
+    struct reply why = {0};
+
+    if (cluster_early_check(c, &b->cmd, &why) != 0) {
+        snprintf(b->fault, sizeof b->fault, "%s", why.detail);
+        return why.code;
+    }
+    if (b->cmd.risk_running_twice && double_run_check(c, &b->cmd, &why) != 0)
+        build_warn(b, "a lost node may still run what this call is about: it can now run twice, "
+                      "and destroy shared data");
+    if (cluster_level(c) < DOUBLE_RUN_LEVEL)
+        b->cmd.risk_running_twice = false;
+    return 0;
+}
+
 void serve_change(const struct request *r)
 {
     serve_change_of_type(r, NULL);
@@ -168,6 +188,8 @@ void serve_change_of_type(const struct request *r, const struct type_found *foun
     }
     if (code == 0)
         code = build_check_instructions(&b);
+    if (code == 0)
+        code = check_safety(&b);
     if (code == 0)
         submit(&b, r);
     else

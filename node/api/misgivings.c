@@ -3,9 +3,9 @@
 #include <string.h>
 
 #include "base/text.h"
+#include "groupmgr/claim.h"
 #include "node/api/build.h"
 #include "node/stop_times.h"
-#include "resources/types/claim.h"
 #include "resources/types/types.h"
 
 /* ------------------------------------------------------------------- rivals */

@@ -1,6 +1,7 @@
 /* Events, as the API shows them. */
 #include <string.h>
 
+#include "groupmgr/double_run.h"
 #include "node/api/views_private.h"
 #include "node/stories/chronicle.h"
 
@@ -51,7 +52,7 @@ static bool is_unconfirmed(const struct view *v, const struct event *e)
     if (e->object == OBJECT_RESOURCE && e->to == RESOURCE_OFFLINE) {
         const struct resource *r = cluster_resource(v->cluster, e->id);
 
-        return r != NULL && e->index >= r->why.index && view_resource_may_still_run(v, r);
+        return r != NULL && e->index >= r->why.index && resource_may_still_run(r);
     }
     if (e->object == OBJECT_GROUP && e->to == GROUP_OFFLINE) {
         const struct group *g = cluster_group(v->cluster, e->id);

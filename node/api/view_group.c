@@ -1,4 +1,5 @@
 /* Groups and their operations, as the API shows them. */
+#include "groupmgr/double_run.h"
 #include "node/api/views_private.h"
 
 #define COUNT(array) ((unsigned)(sizeof(array) / sizeof((array)[0])))
@@ -112,8 +113,9 @@ static uint64_t ending_at_ms(const struct group *g)
 
 bool view_group_may_still_run(const struct view *v, const struct group *g)
 {
+    (void)v;
     for (unsigned i = 0; i < g->resource_count; i++)
-        if (view_resource_may_still_run(v, g->resources[i]))
+        if (resource_may_still_run(g->resources[i]))
             return true;
     return false;
 }

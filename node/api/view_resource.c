@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "base/bytes.h"
+#include "groupmgr/double_run.h"
 #include "node/api/secrets.h"
 #include "node/api/views_private.h"
 #include "node/executor.h"
@@ -198,18 +199,6 @@ static void view_resource_name(const struct resource *r, struct sink *s)
     sink_kv_str(s, "group", r->group->name);
 }
 
-bool view_resource_may_still_run(const struct view *v, const struct resource *r)
-{
-    const struct node *owner;
-
-    if (r->state != RESOURCE_OFFLINE || r->why.cause != CAUSE_NODE_LEASE_EXPIRED)
-        return false;
-    owner = cluster_node(v->cluster, r->group->owner);
-    if (owner == NULL || r->since_ms < owner->since_ms) /* Ended by an earlier node loss. */
-        return false;
-    return node_awaits_fencing(v->cluster, owner) || (r->group->ending_ms != 0 && r->budget_ms > 0);
-}
-
 void view_resource_brief(const struct view *v, const struct resource *r, enum view_detail detail,
                          struct sink *s)
 {
@@ -246,7 +235,7 @@ void view_resource_brief(const struct view *v, const struct resource *r, enum vi
     sink_kv_bool(s, "waits_turn", shown != r->state && !resource_may_be_ending(r));
     sink_kv_uint(s, "ending_at_ms",
                  resource_may_be_ending(r) ? r->group->ending_since_ms + r->budget_ms : 0);
-    sink_kv_bool(s, "may_still_run", view_resource_may_still_run(v, r));
+    sink_kv_bool(s, "may_still_run", resource_may_still_run(r));
     sink_kv_str(s, "obstacle", r->obstacle);
     view_policy(v, r, s);
     if (detail == VIEW_ALL) {

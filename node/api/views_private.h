@@ -90,10 +90,6 @@ struct bit_name {
 void view_bits(const char *key, uint32_t bits, const struct bit_name *names, unsigned count,
                struct sink *s);
 
-/* Return whether the resource was lost with its node and is not known to have ended: the cluster
- * waits for fencing, or for a TerminateBudget. */
-bool view_resource_may_still_run(const struct view *v, const struct resource *r);
-
 /* Return whether the administrator wants `r` online. */
 bool view_resource_is_wanted(const struct resource *r);
 

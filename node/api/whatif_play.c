@@ -3,6 +3,7 @@
 
 #include "base/error.h"
 #include "base/memory.h"
+#include "groupmgr/early_check.h"
 #include "groupmgr/rehearse.h"
 #include "node/api/build.h"
 #include "node/api/misgivings.h"
@@ -198,6 +199,7 @@ static struct rehearsal_result script_play(struct whatif *w, struct cluster *cop
 {
     struct rehearsal how = {.commands_max = REHEARSAL_COMMANDS_MAX,
                             .changed = on_change,
+                            .check = cluster_early_check,
                             .applied = on_applied,
                             .fault = on_start,
                             .data = w};

@@ -194,8 +194,18 @@ class NodeCalls(Family[Read, Changed]):
     def resume(self, name: str, *, flags: int | None = None) -> Changed:
         return self._change("node.resume", {"name": name, "flags": flags})
 
-    def evict(self, name: str, *, flags: int | None = None) -> Changed:
-        return self._change("node.evict", {"name": name, "flags": flags})
+    def evict(
+        self,
+        name: str,
+        *,
+        flags: int | None = None,
+        risk_running_twice: bool | None = None,
+    ) -> Changed:
+        return self._change("node.evict", {
+            "name": name,
+            "flags": flags,
+            "risk_running_twice": risk_running_twice,
+        })
 
     def rekey(self, name: str, *, replaces: str | None = None) -> Changed:
         return self._change("node.rekey", {"name": name, "replaces": replaces})
@@ -296,8 +306,18 @@ class GroupCalls(Family[Read, Changed]):
             "properties": properties,
         })
 
-    def delete(self, name: str, *, expect: int | None = None) -> Changed:
-        return self._change("group.delete", {"name": name, "expect": expect})
+    def delete(
+        self,
+        name: str,
+        *,
+        expect: int | None = None,
+        risk_running_twice: bool | None = None,
+    ) -> Changed:
+        return self._change("group.delete", {
+            "name": name,
+            "expect": expect,
+            "risk_running_twice": risk_running_twice,
+        })
 
     def online(
         self,
@@ -306,12 +326,14 @@ class GroupCalls(Family[Read, Changed]):
         node: str | None = None,
         flags: int | None = None,
         instructions: Instructions | None = None,
+        risk_running_twice: bool | None = None,
     ) -> Changed:
         return self._change("group.online", {
             "name": name,
             "node": node,
             "flags": flags,
             "instructions": instructions,
+            "risk_running_twice": risk_running_twice,
         })
 
     def offline(
@@ -334,12 +356,14 @@ class GroupCalls(Family[Read, Changed]):
         node: str | None = None,
         flags: int | None = None,
         instructions: Instructions | None = None,
+        risk_running_twice: bool | None = None,
     ) -> Changed:
         return self._change("group.move", {
             "name": name,
             "node": node,
             "flags": flags,
             "instructions": instructions,
+            "risk_running_twice": risk_running_twice,
         })
 
     def set(
@@ -350,6 +374,7 @@ class GroupCalls(Family[Read, Changed]):
         preferred: Texts | None = None,
         persistent: bool | None = None,
         expect: int | None = None,
+        risk_running_twice: bool | None = None,
     ) -> Changed:
         return self._change("group.set", {
             "name": name,
@@ -357,13 +382,26 @@ class GroupCalls(Family[Read, Changed]):
             "preferred": preferred,
             "persistent": persistent,
             "expect": expect,
+            "risk_running_twice": risk_running_twice,
         })
 
     def cancel(self, name: str) -> Changed:
         return self._change("group.cancel", {"name": name})
 
-    def rename(self, name: str, new_name: str, *, expect: int | None = None) -> Changed:
-        return self._change("group.rename", {"name": name, "new_name": new_name, "expect": expect})
+    def rename(
+        self,
+        name: str,
+        new_name: str,
+        *,
+        expect: int | None = None,
+        risk_running_twice: bool | None = None,
+    ) -> Changed:
+        return self._change("group.rename", {
+            "name": name,
+            "new_name": new_name,
+            "expect": expect,
+            "risk_running_twice": risk_running_twice,
+        })
 
 
 class ResourceCalls(Family[Read, Changed]):
@@ -419,6 +457,7 @@ class ResourceCalls(Family[Read, Changed]):
         *,
         properties: Mapping[str, Any] | None = None,
         expect: int | None = None,
+        risk_running_twice: bool | None = None,
     ) -> Changed:
         return self._change("resource.create", {
             "name": name,
@@ -426,10 +465,21 @@ class ResourceCalls(Family[Read, Changed]):
             "type": type,
             "properties": properties,
             "expect": expect,
+            "risk_running_twice": risk_running_twice,
         })
 
-    def delete(self, name: str, *, expect: int | None = None) -> Changed:
-        return self._change("resource.delete", {"name": name, "expect": expect})
+    def delete(
+        self,
+        name: str,
+        *,
+        expect: int | None = None,
+        risk_running_twice: bool | None = None,
+    ) -> Changed:
+        return self._change("resource.delete", {
+            "name": name,
+            "expect": expect,
+            "risk_running_twice": risk_running_twice,
+        })
 
     def online(
         self,
@@ -437,11 +487,13 @@ class ResourceCalls(Family[Read, Changed]):
         *,
         flags: int | None = None,
         instructions: Instructions | None = None,
+        risk_running_twice: bool | None = None,
     ) -> Changed:
         return self._change("resource.online", {
             "name": name,
             "flags": flags,
             "instructions": instructions,
+            "risk_running_twice": risk_running_twice,
         })
 
     def offline(
@@ -463,11 +515,13 @@ class ResourceCalls(Family[Read, Changed]):
         *,
         flags: int | None = None,
         instructions: Instructions | None = None,
+        risk_running_twice: bool | None = None,
     ) -> Changed:
         return self._change("resource.restart", {
             "name": name,
             "flags": flags,
             "instructions": instructions,
+            "risk_running_twice": risk_running_twice,
         })
 
     def fail(self, name: str) -> Changed:
@@ -492,8 +546,20 @@ class ResourceCalls(Family[Read, Changed]):
             "expect": expect,
         })
 
-    def move(self, name: str, group: str, *, expect: int | None = None) -> Changed:
-        return self._change("resource.move", {"name": name, "group": group, "expect": expect})
+    def move(
+        self,
+        name: str,
+        group: str,
+        *,
+        expect: int | None = None,
+        risk_running_twice: bool | None = None,
+    ) -> Changed:
+        return self._change("resource.move", {
+            "name": name,
+            "group": group,
+            "expect": expect,
+            "risk_running_twice": risk_running_twice,
+        })
 
     def maintenance(self, name: str, on: bool) -> Changed:
         return self._change("resource.maintenance", {"name": name, "on": on})
@@ -506,6 +572,7 @@ class ResourceCalls(Family[Read, Changed]):
         possible: Texts | None = None,
         persistent: bool | None = None,
         expect: int | None = None,
+        risk_running_twice: bool | None = None,
     ) -> Changed:
         return self._change("resource.set", {
             "name": name,
@@ -513,6 +580,7 @@ class ResourceCalls(Family[Read, Changed]):
             "possible": possible,
             "persistent": persistent,
             "expect": expect,
+            "risk_running_twice": risk_running_twice,
         })
 
     def add_owner(self, name: str, node: str, *, expect: int | None = None) -> Changed:
@@ -521,11 +589,19 @@ class ResourceCalls(Family[Read, Changed]):
     def remove_owner(self, name: str, node: str, *, expect: int | None = None) -> Changed:
         return self._change("resource.remove_owner", {"name": name, "node": node, "expect": expect})
 
-    def rename(self, name: str, new_name: str, *, expect: int | None = None) -> Changed:
+    def rename(
+        self,
+        name: str,
+        new_name: str,
+        *,
+        expect: int | None = None,
+        risk_running_twice: bool | None = None,
+    ) -> Changed:
         return self._change("resource.rename", {
             "name": name,
             "new_name": new_name,
             "expect": expect,
+            "risk_running_twice": risk_running_twice,
         })
 
 

@@ -641,7 +641,7 @@ TEXTS = {
     5981: "the resource is not monitored",
     5982: "the resource does not support going unmonitored",
     5983: "the resource is replicated",
-    5984: "the node is isolated",
+    5984: "a node is isolated",
     5985: "the node is in quarantine",
     5986: "a condition of the update did not hold",
     5987: "the storage is degraded",

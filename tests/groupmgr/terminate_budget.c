@@ -69,7 +69,10 @@ Test(ending, of_a_deleted_resource_is_waited_for_all_the_same)
     start(&w);
     world_do(&w, "add log to db");
     world_do(&w, "down A");
-    check_code(world_do(&w, "remove app"), 0);
+    check_code(world_apply(&w, &(struct command){.kind = COMMAND_RESOURCE_DELETE,
+                                                 .name = "app",
+                                                 .risk_running_twice = true}),
+               0);
     check_text(world_owner(&w, "db"), "A");
     check_code(world_do(&w, "ended A 5000"), 0);
     check_text(world_owner(&w, "db"), "B");

@@ -90,6 +90,7 @@ static bool read_toml(struct rest *r, struct remote *remote, struct planned *ret
 static bool plan_body(struct rest *r, struct remote *remote, struct planned *ret)
 {
     *ret = (struct planned){.path = "the body", .approved_index = r->expect, .toml.root = *r->body};
+    ret->risk_running_twice = value_is_true(&r->options, "risk_running_twice");
     if (!is_plain(r->body))
         return REST_REFUSE(r, "a definition has no null, no fraction, and no NUL in a text");
     return (!rest_body_is_toml(r) || read_toml(r, remote, ret)) &&

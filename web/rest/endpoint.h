@@ -34,7 +34,7 @@ struct endpoint {
      * takes no parameters of the call but those in its path. */
     const char *body;
     struct param options[ENDPOINT_OPTIONS_MAX + 1]; /* Parameters of the query for `serve` alone. */
-    const char *hides; /* A parameter of the call that `serve` sets, or NULL. */
+    const char *hides; /* A parameter of the call that no request may give, or NULL. */
     unsigned traits;
 };
 

@@ -24,6 +24,8 @@
 #define CREATES .traits = ENDPOINT_CREATES
 #define OPERATES .traits = ENDPOINT_OPERATES
 #define OPTION(type, name) .options = {{name, PARAM_##type, OPTIONAL}}
+#define PLAN_OPTIONS \
+    .options = {{"delete", PARAM_BOOL, OPTIONAL}, {"risk_running_twice", PARAM_BOOL, OPTIONAL}}
 
 static const struct endpoint endpoints[] = {
     GET("/status", "getStatus", "cluster.status", "The cluster, its nodes and groups", "Status"),
@@ -52,18 +54,20 @@ static const struct endpoint endpoints[] = {
     GET("/definition", "getDefinition", "cluster.get", "All that the cluster is to have",
         "Definition", .serve = rest_read_definition, .traits = ENDPOINT_TAGGED | ENDPOINT_TOML),
     ASK("/definition/plan", "planDefinition", "whatif.run", "What applying a definition would do",
-        "Made", .serve = rest_make_definition, .body = "Definition", OPTION(BOOL, "delete"),
+        "Made", .serve = rest_make_definition, .body = "Definition", PLAN_OPTIONS,
         .traits = ENDPOINT_TOML),
     ROW("PUT", "/definition", "applyDefinition", "cluster.set", "Apply a definition",
-        .answer = "Made", .serve = rest_make_definition, .body = "Definition",
-        OPTION(BOOL, "delete"), .traits = ENDPOINT_OPERATES | ENDPOINT_TAGGED | ENDPOINT_TOML),
+        .answer = "Made", .serve = rest_make_definition, .body = "Definition", PLAN_OPTIONS,
+        .traits = ENDPOINT_OPERATES | ENDPOINT_TAGGED | ENDPOINT_TOML),
 
     GET("/nodes", "listNodes", "node.list", "All nodes", "[Node]"),
     GET("/nodes/{name}", "getNode", "node.get", "A node", "Node", TAGGED),
     PATCH("/nodes/{name}", "setNode", "node.set", "Set properties of a node"),
     POST("/nodes/{name}/pause", "pauseNode", "node.pause", "Pause or drain a node", OPERATES),
     POST("/nodes/{name}/resume", "resumeNode", "node.resume", "End the pause of a node"),
-    POST("/nodes/{name}/evict", "evictNode", "node.evict", "Remove a node from the cluster"),
+    /* The override would do what fence.confirm does, which has no path. */
+    POST("/nodes/{name}/evict", "evictNode", "node.evict", "Remove a node from the cluster",
+         .hides = "risk_running_twice"),
     POST("/nodes/{name}/fence", "fenceNode", "fence.node", "Switch a node off, or reboot it"),
     ASK("/nodes/{name}/fence-test", "testFencing", "fence.test", "Ask a node's fence devices",
         "[map]"),
@@ -78,7 +82,7 @@ static const struct endpoint endpoints[] = {
         "What has been set of a group, without defaults", "GroupSettings",
         .serve = rest_read_settings, TAGGED),
     MAKE("/groups/{name}", "putGroup", "group.create", "Create a group, or make it equal",
-         .serve = rest_put_group, .body = "GroupSettings", OPTION(BOOL, "delete")),
+         .serve = rest_put_group, .body = "GroupSettings", PLAN_OPTIONS),
     PATCH("/groups/{name}", "setGroup", "group.set", "Change some settings of a group"),
     DELETE("/groups/{name}", "deleteGroup", "group.delete", "Delete an empty group"),
     POST("/groups/{name}/online", "onlineGroup", "group.online", "Start a group", OPERATES),
@@ -99,7 +103,7 @@ static const struct endpoint endpoints[] = {
         "Output"),
     MAKE("/resources/{name}", "putResource", "resource.create",
          "Create a resource, or make it equal", .serve = rest_put_resource,
-         .body = "ResourceSettings"),
+         .body = "ResourceSettings", OPTION(BOOL, "risk_running_twice")),
     PATCH("/resources/{name}", "setResource", "resource.set", "Change some settings of a resource"),
     DELETE("/resources/{name}", "deleteResource", "resource.delete", "Delete a resource"),
     POST("/resources/{name}/online", "onlineResource", "resource.online", "Start a resource",

@@ -28,6 +28,8 @@ static const struct meaning {
     {NULL, "at", NULL, "Milliseconds since 1970, or a time ago such as -5min."},
     {NULL, "wait", NULL, "Answer at the operation's end, or after this time, such as 30s."},
     {NULL, "delete", NULL, "Stop and delete the group's resources that `resources` lacks."},
+    {NULL, "risk_running_twice", NULL,
+     "Go on although a resource may still run on a lost node. It can then run on two nodes."},
     {NULL, "stale", NULL, "Answer from this node's own copy, also without a majority."},
     {NULL, "dry_run", NULL, "Change nothing, and answer with what would happen."},
 };

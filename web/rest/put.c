@@ -45,9 +45,12 @@ static bool target_read(struct rest *r, const char *noun, uint32_t absent, struc
 static bool plan_group(struct remote *remote, const char *group, struct value table, bool deletes,
                        struct planned *ret)
 {
-    *ret = (struct planned){.path = "the body"};
+    struct rest *r = remote->data;
+
+    *ret = (struct planned){.path = "the body",
+                            .risk_running_twice = value_is_true(&r->options, "risk_running_twice")};
     ret->toml.root = tree_map_of(remote->arena, "group", tree_map_of(remote->arena, group, table));
-    return rest_claim_plan(remote->data, &ret->toml.root) && planned_make(remote, ret, deletes);
+    return rest_claim_plan(r, &ret->toml.root) && planned_make(remote, ret, deletes);
 }
 
 /* Let the cluster judge If-Match, by a call that sets nothing but counts as a change. Of two

@@ -1,16 +1,24 @@
 /* A claim: the disk, address, guest or unit that a resource names, and that only one node may have.
- * Pure; any thread. */
-#ifndef HOLDFAST_RESOURCES_TYPES_CLAIM_H
-#define HOLDFAST_RESOURCES_TYPES_CLAIM_H
+ * Pure; any thread.
+ *
+ * The state machine refuses commands by claims (double_run.h). So a new kind of claim, or another
+ * way to compare them, needs a new functional level. */
+#ifndef HOLDFAST_GROUPMGR_CLAIM_H
+#define HOLDFAST_GROUPMGR_CLAIM_H
 
 #include "base/value.h"
 
-enum claim_kind { CLAIM_DISK, CLAIM_ADDRESS, CLAIM_GUEST, CLAIM_UNIT };
+enum claim_kind { CLAIM_DISK, CLAIM_VOLUME_GROUP, CLAIM_ADDRESS, CLAIM_GUEST, CLAIM_UNIT };
 
 struct claim {
     enum claim_kind kind;
-    const char *name; /* Borrowed; only `len` bytes count. */
+    const char *name; /* As it was given. Borrowed; only `len` bytes count. */
     size_t len;       /* 0: there is no claim. */
+    /* The rest is equal for all spellings of one name, such as LABEL=a and /dev/disk/by-label/a. */
+    unsigned scheme;
+    const char *key;
+    size_t key_len;
+    uint8_t ipv6[16];
 };
 
 /* Get the property by which a resource of `type` claims something; NULL: it has none. */

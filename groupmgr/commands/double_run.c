@@ -1,0 +1,349 @@
+#include "groupmgr/double_run.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "groupmgr/rules/terminate_budget.h"
+#include "groupmgr/state/dependency.h"
+#include "groupmgr/state/predicates.h"
+#include "groupmgr/state/refuse.h"
+#include "groupmgr/state/resource_claim.h"
+
+/* The question about one command, and its answer. */
+struct inquiry {
+    struct cluster *c;
+    const struct command *cmd;
+    const struct group_record *waiting; /* The group whose wait is in the way; NULL: none. */
+    const struct resource *resource;    /* The resource of it that is; NULL: the whole group. */
+    struct claim claim; /* What that resource shares with one of the command; len 0: nothing. */
+};
+
+/* ---------------------------------------- commands that end or evade a wait */
+
+static void blame(struct inquiry *q, const struct resource *r)
+{
+    q->waiting = group_record(r->group);
+    q->resource = r;
+}
+
+static void ask_resource(struct inquiry *q)
+{
+    const struct resource_record *r = find_resource_by_name(q->c, q->cmd->name);
+
+    if (r != NULL && resource_may_still_run(&r->resource))
+        blame(q, &r->resource);
+}
+
+static void ask_group(struct inquiry *q)
+{
+    const struct group_record *g = find_group_by_name(q->c, q->cmd->name);
+
+    for (unsigned i = 0; g != NULL && q->waiting == NULL && i < g->group.resource_count; i++)
+        if (resource_may_still_run(g->group.resources[i]))
+            blame(q, g->group.resources[i]);
+}
+
+/* A resource takes along all that dependencies connect it to, so its whole group counts. */
+static void ask_regroup(struct inquiry *q)
+{
+    const struct resource_record *r = find_resource_by_name(q->c, q->cmd->name);
+
+    if (r != NULL && group_may_still_run(group_record(r->resource.group)))
+        q->waiting = group_record(r->resource.group);
+}
+
+/* The order of a node's groups differs between replicas, so name the oldest. A node that is to be
+ * replaced keeps its groups: vacate_check() guards that, also for a join, without an override. */
+static void ask_evict(struct inquiry *q)
+{
+    const struct node_record *n = find_node_by_name(q->c, q->cmd->name);
+
+    if (n == NULL || node_is_being_fenced(n) || (q->cmd->evict.flags & NODE_EVICT_REPLACE) != 0)
+        return;
+    for (unsigned i = 0; i < n->group_count; i++)
+        if (group_may_still_run(n->groups[i]) &&
+            (q->waiting == NULL || n->groups[i]->group.id < q->waiting->group.id))
+            q->waiting = n->groups[i];
+}
+
+/* ------------------------------------ commands that give or start a claim */
+
+static int by_claim(const void *a, const void *b)
+{
+    return claim_compare(a, b);
+}
+
+/* Blame a resource of `g` that may still hold one of the sorted `claims`, unless an older one is
+ * blamed already. */
+static void ask_holders(struct inquiry *q, const struct group_record *g, const struct claim *claims,
+                        unsigned count)
+{
+    for (unsigned i = 0; i < g->group.resource_count; i++) {
+        const struct resource *r = g->group.resources[i];
+
+        if (!resource_may_still_run(r) || (q->resource != NULL && q->resource->id < r->id))
+            continue;
+        const struct claim held = claim_held(resource_record(r));
+        if (held.len > 0 && bsearch(&held, claims, count, sizeof *claims, by_claim) != NULL) {
+            blame(q, r);
+            q->claim = held;
+        }
+    }
+}
+
+/* Look for one of `claims` in the groups that wait. Those of `own` do not count: all resources of a
+ * group wait together. */
+static void ask_claims(struct inquiry *q, const struct group_record *own, struct claim *claims,
+                       unsigned count)
+{
+    if (count == 0)
+        return;
+    qsort(claims, count, sizeof *claims, by_claim);
+    for (unsigned i = 0; i < q->c->node_count; i++) {
+        const struct node_record *n = q->c->nodes[i];
+
+        for (unsigned k = 0; !node_is_up(n) && k < n->group_count; k++)
+            if (n->groups[k] != own && group_may_still_run(n->groups[k]))
+                ask_holders(q, n->groups[k], claims, count);
+    }
+}
+
+typedef bool starts_fn(const struct cluster *c, const struct resource_record *r);
+
+/* Ask for the resources of `g` that the command `starts`. One that runs with its claim already
+ * takes nothing that it does not have. */
+static void ask_starts(struct inquiry *q, const struct group_record *g, starts_fn *starts)
+{
+    if (g == NULL || hosts_up(q->c) == hosts_count(q->c))
+        return;
+    struct claim *claims = xcalloc(g->group.resource_count + 1, sizeof *claims);
+    unsigned count = 0;
+
+    for (unsigned i = 0; i < g->group.resource_count; i++) {
+        const struct resource_record *r = resource_record(g->group.resources[i]);
+        const struct claim next = claim_next(r), held = claim_held(r);
+
+        if (next.len > 0 && starts(q->c, r) &&
+            (!resource_runs(r) || claim_compare(&next, &held) != 0))
+            claims[count++] = next;
+    }
+    ask_claims(q, g, claims, count);
+    free(claims);
+}
+
+static bool starts_all(const struct cluster *c, const struct resource_record *r)
+{
+    (void)c, (void)r;
+    return true;
+}
+
+static bool starts_wanted(const struct cluster *c, const struct resource_record *r)
+{
+    (void)c;
+    return resource_is_wanted(r);
+}
+
+static bool starts_marked(const struct cluster *c, const struct resource_record *r)
+{
+    return r->visit == c->visit;
+}
+
+static bool starts_marked_or_wanted(const struct cluster *c, const struct resource_record *r)
+{
+    return starts_marked(c, r) || resource_is_wanted(r);
+}
+
+static void ask_group_online(struct inquiry *q)
+{
+    ask_starts(q, find_group_by_name(q->c, q->cmd->name), starts_all);
+}
+
+static void ask_group_move(struct inquiry *q)
+{
+    ask_starts(q, find_group_by_name(q->c, q->cmd->name), starts_wanted);
+}
+
+static void ask_group_set(struct inquiry *q)
+{
+    if (q->cmd->settings.persistent == PERSISTENT_ONLINE)
+        ask_group_online(q);
+}
+
+/* If the call lets placement choose the node, all that is wanted may start there, too. */
+static void ask_resource_online(struct inquiry *q)
+{
+    struct resource_record *r = find_resource_by_name(q->c, q->cmd->name);
+    bool may_move = (q->cmd->operate.flags & RESOURCE_ONLINE_BEST_POSSIBLE_NODE) != 0;
+
+    if (r == NULL)
+        return;
+    q->c->visit++;
+    mark_needed_providers(q->c, r);
+    ask_starts(q, group_record(r->resource.group),
+               may_move ? starts_marked_or_wanted : starts_marked);
+}
+
+static void ask_restart(struct inquiry *q)
+{
+    struct resource_record *r = find_resource_by_name(q->c, q->cmd->name);
+
+    if (r == NULL)
+        return;
+    q->c->visit++;
+    mark_lost_dependents(q->c, r);
+    ask_starts(q, group_record(r->resource.group), starts_marked);
+}
+
+static void ask_resource_create(struct inquiry *q)
+{
+    const struct command *cmd = q->cmd;
+    struct claim given;
+
+    if (cmd->settings.type != NULL &&
+        claim_given(cmd->settings.type, &cmd->settings.properties, &given))
+        ask_claims(q, find_group_by_name(q->c, cmd->settings.group), &given, given.len > 0);
+}
+
+static void ask_resource_set(struct inquiry *q)
+{
+    const struct resource_record *r = find_resource_by_name(q->c, q->cmd->name);
+
+    if (r == NULL)
+        return;
+    const struct claim before = claim_next(r);
+    struct claim after = before;
+    claim_given(r->resource.type, &q->cmd->settings.properties, &after);
+    bool changes = claim_compare(&before, &after) != 0;
+    bool wants = q->cmd->settings.persistent == PERSISTENT_ONLINE && !resource_is_wanted(r);
+
+    if (changes && resource_may_still_run(&r->resource))
+        blame(q, &r->resource);
+    else if (changes || wants)
+        ask_claims(q, group_record(r->resource.group), &after, after.len > 0);
+}
+
+/* ---------------------------------------------------------------- the table */
+
+struct rule {
+    void (*ask)(struct inquiry *q); /* NULL: the command can double nothing. */
+    uint32_t code;
+};
+
+/* The switch has no default, so a new kind of command does not compile until it is listed. A
+ * regroup and an eviction keep the codes with which earlier levels refuse them. */
+static struct rule rule_of(enum command_kind kind)
+{
+    enum { ISOLATED = ERROR_CLUSTER_NODE_ISOLATED };
+
+    switch (kind) {
+    case COMMAND_GROUP_DELETE:
+    case COMMAND_GROUP_RENAME:
+        return (struct rule){ask_group, ISOLATED};
+    case COMMAND_RESOURCE_DELETE:
+    case COMMAND_RESOURCE_RENAME:
+        return (struct rule){ask_resource, ISOLATED};
+    case COMMAND_RESOURCE_MOVE:
+        return (struct rule){ask_regroup, ERROR_INVALID_STATE};
+    case COMMAND_NODE_EVICT:
+        return (struct rule){ask_evict, ERROR_CANT_EVICT_ACTIVE_NODE};
+    case COMMAND_RESOURCE_CREATE:
+        return (struct rule){ask_resource_create, ISOLATED};
+    case COMMAND_RESOURCE_SET:
+        return (struct rule){ask_resource_set, ISOLATED};
+    case COMMAND_GROUP_SET:
+        return (struct rule){ask_group_set, ISOLATED};
+    case COMMAND_GROUP_ONLINE:
+        return (struct rule){ask_group_online, ISOLATED};
+    case COMMAND_GROUP_MOVE:
+        return (struct rule){ask_group_move, ISOLATED};
+    case COMMAND_RESOURCE_ONLINE:
+        return (struct rule){ask_resource_online, ISOLATED};
+    case COMMAND_RESOURCE_RESTART:
+        return (struct rule){ask_restart, ISOLATED};
+
+    /* These end a wait on purpose: they say that the node is off, or that it need not be. */
+    case COMMAND_FENCE_CONFIRM:
+    case COMMAND_FENCE_RESULT:
+    case COMMAND_NODE_ENDED:
+    case COMMAND_NODE_UP:
+    case COMMAND_NODE_DOWN:
+    case COMMAND_CLUSTER_RECOVER:
+    case COMMAND_CLUSTER_SET:
+    case COMMAND_NODE_SET:
+    /* These start only what was wanted online before, and placement keeps a waiting group. */
+    case COMMAND_TICK:
+    case COMMAND_REPORT:
+    case COMMAND_NODE_LEAVING:
+    case COMMAND_NODE_PAUSE:
+    case COMMAND_NODE_RESUME:
+    case COMMAND_NODE_TYPES:
+    case COMMAND_GROUP_OFFLINE:
+    case COMMAND_GROUP_CANCEL:
+    case COMMAND_RESOURCE_OFFLINE:
+    case COMMAND_RESOURCE_FAIL:
+    case COMMAND_RESOURCE_MAINTENANCE:
+    case COMMAND_RESOURCE_DEPEND:
+    case COMMAND_RESOURCE_UNDEPEND:
+    case COMMAND_RESOURCE_DEPENDENCIES:
+    case COMMAND_RESOURCE_ADD_OWNER:
+    case COMMAND_RESOURCE_REMOVE_OWNER:
+    case COMMAND_PULSE:
+    /* These are not about resources. */
+    case COMMAND_CLUSTER_INIT:
+    case COMMAND_CLUSTER_LEVEL:
+    case COMMAND_CLUSTER_SECURE:
+    case COMMAND_GROUP_CREATE:
+    case COMMAND_NODE_JOIN:
+    case COMMAND_NODE_REMOVED:
+    case COMMAND_NODE_LIFE:
+    case COMMAND_NODE_KEYS:
+    case COMMAND_NODE_INTERFACES:
+    case COMMAND_FENCE_CREATE:
+    case COMMAND_FENCE_DELETE:
+    case COMMAND_FENCE_LEVEL:
+    case COMMAND_FENCE_NODE:
+    case COMMAND_FENCE_ATTEMPT:
+    case COMMAND_ACCESS_SET:
+    case COMMAND_INVITATION_CREATE:
+    case COMMAND_INVITATION_REVOKE:
+    case COMMAND_USER_JOIN:
+    case COMMAND_REGISTRY_WRITE:
+    case COMMAND_NETWORK_SET:
+    case COMMAND_NETWORK_RENAME:
+    case COMMAND_KIND_END:
+        break;
+    }
+    return (struct rule){0};
+}
+
+/* Get how much of `text` a reply shows: whole characters only. */
+static int shown_len(const char *text, size_t len)
+{
+    enum { SHOWN_BYTES_MAX = 36 }; /* Leaves room in a reply for the remedy. */
+
+    if (len > SHOWN_BYTES_MAX)
+        len = SHOWN_BYTES_MAX;
+    while (!utf8_is_valid(text, len))
+        len--;
+    return (int)len;
+}
+
+uint32_t double_run_check(struct cluster *c, const struct command *cmd, struct reply *ret)
+{
+    const struct rule rule = rule_of(cmd->kind);
+    struct inquiry q = {.c = c, .cmd = cmd};
+
+    if (rule.ask != NULL)
+        rule.ask(&q);
+    if (q.waiting == NULL)
+        return 0;
+    const char *name = q.resource != NULL ? q.resource->name : q.waiting->group.name;
+    const char *node = q.waiting->owner->node.name;
+    const char *claim = q.claim.len > 0 ? q.claim.name : "";
+    return refuse(
+        ret, rule.code,
+        "%.*s may still run on %.*s%s%.*s, and this could make it run twice: wait, or say "
+        "with `fence confirm` that the node is off; --risk-running-twice overrides",
+        shown_len(name, strlen(name)), name, shown_len(node, strlen(node)), node,
+        q.claim.len > 0 ? " with " : "", shown_len(claim, q.claim.len), claim);
+}

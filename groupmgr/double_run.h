@@ -1,0 +1,24 @@
+/* Refuses the commands that could make a resource run twice.
+ *
+ * A resource of a lost node shows as Offline, but may still run there: the node is not fenced yet,
+ * or the resource's TerminateBudget is not over. Its group waits for that. The wait protects only
+ * what stays in that group under its name, with its claim (claim.h). So while it lasts, no command
+ * may take the resource out of the wait, and none may give its claim to a resource of another group
+ * or start such a resource. `risk_running_twice` in the command overrides this.
+ *
+ * The cluster's own restarts and failovers of another resource with that claim go on: both were
+ * wanted online while the node was still up, so each may well have a disk or unit of its own. */
+#ifndef HOLDFAST_GROUPMGR_DOUBLE_RUN_H
+#define HOLDFAST_GROUPMGR_DOUBLE_RUN_H
+
+#include "groupmgr/groupmgr.h"
+
+/* Return whether `r` was lost with its node, and is not known to have ended there. */
+bool resource_may_still_run(const struct resource *r);
+
+/* Check whether `cmd` could make a resource run twice, at any level and whether or not the command
+ * accepts that. Returns 0 or the code of the refusal. Changes no state, but uses scratch marks. The
+ * cost grows with the resources of the command's group, and of the groups that wait. */
+uint32_t double_run_check(struct cluster *c, const struct command *cmd, struct reply *ret);
+
+#endif

@@ -1,0 +1,21 @@
+#include "groupmgr/early_check.h"
+
+#include "groupmgr/commands/possible_owners.h"
+#include "groupmgr/double_run.h"
+#include "groupmgr/state/level.h"
+
+uint32_t cluster_early_check(struct cluster *c, const struct command *cmd, struct reply *ret)
+{
+    uint32_t code = 0;
+
+    /* The repeat of a call gets the first reply, whatever has happened since. */
+    if (cmd->client != 0 && cluster_knows_call(c, cmd->client, cmd->seq))
+        return 0;
+    if (c->level < DOUBLE_RUN_LEVEL && !cmd->risk_running_twice)
+        code = double_run_check(c, cmd, ret);
+    if (code == 0 && c->level < PLANNED_START_LEVEL)
+        code = planned_start_check(c, cmd, ret);
+    if (code != 0)
+        ret->code = code;
+    return code;
+}

@@ -1,0 +1,125 @@
+#include "groupmgr/claim.h"
+
+#include <arpa/inet.h>
+#include <string.h>
+
+static const struct naming {
+    const char *type, *property;
+    enum claim_kind kind;
+} namings[] = {
+    {"File System", "Device", CLAIM_DISK},
+    {"ocf:heartbeat:Filesystem", "device", CLAIM_DISK},
+    {"ocf:heartbeat:LVM-activate", "vgname", CLAIM_VOLUME_GROUP},
+    {"IP Address", "Address", CLAIM_ADDRESS},
+    {"ocf:heartbeat:IPaddr2", "ip", CLAIM_ADDRESS},
+    {"ocf:heartbeat:IPaddr", "ip", CLAIM_ADDRESS},
+    {"ocf:heartbeat:IPv6addr", "ipv6addr", CLAIM_ADDRESS},
+    {"Virtual Machine", "Domain", CLAIM_GUEST},
+    {"ocf:heartbeat:VirtualDomain", "config", CLAIM_GUEST},
+    {"Generic Service", "ServiceName", CLAIM_UNIT},
+};
+
+static const struct naming *naming_of(const char *type)
+{
+    for (size_t i = 0; i < sizeof namings / sizeof namings[0]; i++)
+        if (strcmp(namings[i].type, type) == 0)
+            return &namings[i];
+    return NULL;
+}
+
+const char *claim_property(const char *type)
+{
+    const struct naming *n = naming_of(type);
+
+    return n != NULL ? n->property : NULL;
+}
+
+static bool begins_with(const char *text, const char *prefix)
+{
+    return strncmp(text, prefix, strlen(prefix)) == 0;
+}
+
+/* A disk has a path or a tag. A file server may be mounted anywhere, so it is no claim. */
+static void disk_spell(struct claim *claim)
+{
+    static const char *const tags[][3] = {
+        {"LABEL=", "/dev/disk/by-label/", "-L "},
+        {"UUID=", "/dev/disk/by-uuid/", "-U "},
+        {"PARTLABEL=", "/dev/disk/by-partlabel/"},
+        {"PARTUUID=", "/dev/disk/by-partuuid/"},
+    };
+    const char *text = claim->name;
+
+    for (unsigned i = 0; i < sizeof tags / sizeof tags[0]; i++) {
+        for (unsigned k = 0; k < sizeof tags[i] / sizeof tags[i][0]; k++) {
+            if (tags[i][k] == NULL || !begins_with(text, tags[i][k]))
+                continue;
+            claim->scheme = i + 1;
+            claim->key += strlen(tags[i][k]);
+            claim->key_len -= strlen(tags[i][k]);
+            return;
+        }
+    }
+    if (begins_with(text, "//") || (text[0] != '/' && strchr(text, '=') == NULL))
+        claim->len = 0;
+}
+
+/* The length of a prefix is no part of an address. Only IPv6 addresses have several spellings. */
+static void address_spell(struct claim *claim)
+{
+    char text[INET6_ADDRSTRLEN] = "";
+    uint8_t ipv6[sizeof claim->ipv6];
+
+    claim->key_len = claim->len = strcspn(claim->name, "/");
+    if (claim->len < sizeof text)
+        memcpy(text, claim->name, claim->len);
+    if (inet_pton(AF_INET6, text, ipv6) != 1)
+        return;
+    memcpy(claim->ipv6, ipv6, sizeof ipv6);
+    claim->key_len = 0;
+}
+
+static void unit_spell(struct claim *claim)
+{
+    const char *dot = strrchr(claim->name, '.');
+
+    if (dot != NULL && strcmp(dot, ".service") == 0)
+        claim->key_len -= strlen(dot);
+}
+
+struct claim claim_of(const char *type, const char *text)
+{
+    const struct naming *n = naming_of(type);
+    struct claim claim = {.name = text, .len = strlen(text), .key = text, .key_len = strlen(text)};
+
+    if (n == NULL)
+        return (struct claim){.name = "", .key = ""};
+    claim.kind = n->kind;
+    if (n->kind == CLAIM_DISK)
+        disk_spell(&claim);
+    else if (n->kind == CLAIM_ADDRESS)
+        address_spell(&claim);
+    else if (n->kind == CLAIM_UNIT)
+        unit_spell(&claim);
+    return claim.len > 0 ? claim : (struct claim){.name = "", .key = ""};
+}
+
+int claim_compare(const struct claim *a, const struct claim *b)
+{
+    if (a->kind != b->kind)
+        return a->kind < b->kind ? -1 : 1;
+    if (a->scheme != b->scheme)
+        return a->scheme < b->scheme ? -1 : 1;
+    if (a->key_len != b->key_len)
+        return a->key_len < b->key_len ? -1 : 1;
+    return a->key_len > 0 ? memcmp(a->key, b->key, a->key_len)
+                          : memcmp(a->ipv6, b->ipv6, sizeof a->ipv6);
+}
+
+const char *claim_warning(struct arena *a, const struct claim *claim, const char *resource,
+                          const char *group)
+{
+    return arena_printf(
+        a, "resource %s of group %s has %.*s, too: the two may run on two nodes at once", resource,
+        group, (int)claim->len, claim->name);
+}
