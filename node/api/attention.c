@@ -40,6 +40,7 @@ static const struct attention_kind_info kinds[ATTENTION_KIND_COUNT] = {
     KIND(DRAIN_FAILED, "drain-failed", WARNING, NODE),
     KIND(FENCING_FAILED, "fencing-failed", WARNING, NODE),
     KIND(NO_FENCE_DEVICE, "no-fence-device", WARNING, NODE),
+    KIND(DISK_UNGUARDED, "disk-unguarded", WARNING, RESOURCE),
     KIND(CERTIFICATE, "certificate", WARNING, NODE),
     KIND(ALERTS_FAIL, "alerts-fail", WARNING, CLUSTER),
     KIND(NODE_OFF, "node-off", NOTICE, NODE),
@@ -166,6 +167,7 @@ void attention_find(const struct attention_facts *facts, struct attention *ret)
     attention_of_cluster(&f);
     attention_of_nodes(&f);
     attention_of_groups(&f);
+    attention_of_disks(&f);
     /* Without a quorum the other items stay, or an alert would take them for mended. But the
      * cluster does nothing about them. */
     for (unsigned i = 0; !facts->quorum && i < ret->count; i++) {

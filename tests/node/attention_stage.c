@@ -13,7 +13,8 @@ void care_apply(struct care *t, const struct command *cmd)
 
     cluster_apply(t->cluster, t->facts.now_ms, cmd, &reply);
     cr_assert(reply.code == 0 || reply.code == ERROR_IO_PENDING ||
-                  reply.code == ERROR_CLUSTER_GROUP_QUEUED,
+                  reply.code == ERROR_CLUSTER_GROUP_QUEUED ||
+                  reply.code == ERROR_RESOURCE_PROPERTIES_STORED,
               "%s: %u %s", command_kind_name(cmd->kind), reply.code, reply.detail);
 }
 
