@@ -43,6 +43,7 @@ struct driver {
     const struct value *instruction;
     /* In offline(): the node that the group moves to, and its host; NULL if it does not move. */
     const char *destination, *destination_host;
+    const struct value *state_paths; /* Texts, as in struct handler_context; NULL: none. */
     int holds;          /* The file of holds. */
     struct arena arena; /* Lives as long as the process. */
     struct arena call;  /* Emptied after each call. */
@@ -126,6 +127,11 @@ bool driver_must_stop(const struct driver *d);
  * until the lease ends: only the resource's own time-outs count then. The lease may end during a
  * long step, so ask again every 100 ms or so. */
 uint32_t driver_time_left_ms(const struct driver *d);
+
+/* In offline(): return whether the move that the stop is for was cancelled or undone. A driver that
+ * can interrupt its stop should then answer DRIVER_STAYS_ONLINE. May become true during the call.
+ */
+bool driver_stop_is_withdrawn(void);
 
 /* Get when the TerminateBudget is used up, by clock_boot_ms(). 0: the lease has not ended, there is
  * no budget, or it is too late to keep it. */

@@ -286,6 +286,52 @@ def test_a_defined_guest_migrates_there_and_back_by_its_property(nodes, vm):
         assert vm.places() == [node.name] and vm.boots() == 1
 
 
+# ------------------------------------------------------------------ its memory
+
+def with_writable_disk(nodes):
+    """Gives `changes` for a guest. libvirt would not migrate a local disk that it knows of."""
+    image = f"{SHARED}/disk{next(numbers)}.img"
+    nodes[0].sh(f"truncate -s 1M {image}")
+    words = ["-blockdev", f"driver=raw,node-name=data,file.driver=file,file.filename={image}",
+             "-device", "virtio-blk-pci,drive=data,addr=9"]
+    arguments = "".join(f"<arg value='{word}'/>" for word in words)
+    return {"</devices>": f"""</devices>
+        <commandline xmlns='http://libvirt.org/schemas/domain/qemu/1.0'>{arguments}</commandline>"""
+            }
+
+
+def runs_on_with_its_memory(vm, node):
+    vm.n1.wait("group", vm.group, "Online")
+    vm.wait_until_it_counts()
+    assert vm.boots() == 1 and vm.places() == [node.name] and vm.states() == []
+
+
+def test_a_guest_comes_back_from_a_migration_that_is_cancelled_or_redirected(nodes, new_vm):
+    vm = new_vm(changes=with_writable_disk(nodes))
+    vm.online()
+    for words in (("group", "cancel", vm.group), ("node", "pause", "n2")):
+        with libvirt_waits(vm.n1, "stopped") as arrives:
+            vm.call("move", "--to=n2", instruction="live-migrate")
+            arrives()
+            vm.n1.holdfast(*words)
+        try:
+            runs_on_with_its_memory(vm, vm.n1)
+        finally:
+            vm.n1.machine.try_run("holdfast", "node", "resume", "n2")
+
+
+@long
+def test_a_guest_comes_back_when_another_one_of_its_group_cannot_migrate(nodes, vm):
+    other = Guest(nodes, f"{vm.name}b")
+    vm.n1.holdfast("resource", "create", f"{vm.group}/{other.name}", "--type", "vm",
+                   *other.properties[:2], "MigrationUri=qemu+unix:///system?socket=/tmp/nobody")
+    vm.n1.holdfast("resource", "depend", vm.name, "--on", other.name)
+    vm.online()
+    assert "cannot migrate" in vm.refuses("move", "--to=n2", instruction="live-migrate")
+    runs_on_with_its_memory(vm, vm.n1)
+    assert other.boots() == 1
+
+
 # ------------------------------------------------------------------ what is found
 
 def test_a_running_guest_is_taken_over_and_needs_no_libvirtd_to_live_or_to_end(vm):

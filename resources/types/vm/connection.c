@@ -2,8 +2,10 @@
 
 #include <poll.h>
 #include <stdio.h>
+#include <stdlib.h>
 
 #include "base/clock.h"
+#include "base/memory.h"
 #include "resources/driver/driver.h"
 #include "resources/types/vm/threads.h"
 
@@ -133,6 +135,68 @@ virDomainPtr connection_get_guest(const char *uuid, uint32_t limit_ms)
     domain = virDomainLookupByUUIDString(connection, uuid);
     virConnectClose(connection);
     return domain;
+}
+
+/* Shared, under the lock, by connection_open_other() and its thread. The last of the two frees it.
+ */
+struct opening {
+    char *uri;
+    virConnectPtr connection;
+    char error[CONNECTION_ERROR_BYTES];
+    bool has_ended, is_given_up;
+};
+
+static void opening_free(struct opening *o)
+{
+    free(o->uri);
+    free(o);
+}
+
+static void *open_other(void *argument)
+{
+    struct opening *o = argument;
+    bool is_last;
+
+    o->connection = virConnectOpen(o->uri);
+    if (o->connection != NULL)
+        virConnectSetKeepAlive(o->connection, KEEPALIVE_S, KEEPALIVES_MISSED_MAX);
+    else
+        snprintf(o->error, sizeof o->error, "%s", virGetLastErrorMessage());
+    pthread_mutex_lock(&lock);
+    o->has_ended = true;
+    is_last = o->is_given_up;
+    pthread_cond_broadcast(&changed);
+    pthread_mutex_unlock(&lock);
+    if (is_last && o->connection != NULL)
+        virConnectClose(o->connection);
+    if (is_last)
+        opening_free(o);
+    return NULL;
+}
+
+virConnectPtr connection_open_other(const char *uri, uint32_t limit_ms,
+                                    char error[CONNECTION_ERROR_BYTES])
+{
+    struct opening *o = xcalloc(1, sizeof *o);
+    uint64_t until_ms = clock_boot_ms() + limit_ms;
+    virConnectPtr connection = NULL;
+    bool has_ended;
+
+    o->uri = xstrdup(uri);
+    thread_start(open_other, o);
+    pthread_mutex_lock(&lock);
+    while (!o->has_ended && thread_wait(&changed, &lock, until_ms))
+        continue;
+    has_ended = o->has_ended;
+    o->is_given_up = !has_ended;
+    pthread_mutex_unlock(&lock);
+    snprintf(error, CONNECTION_ERROR_BYTES, "%s",
+             has_ended ? o->error : "libvirtd does not answer");
+    if (has_ended) {
+        connection = o->connection;
+        opening_free(o);
+    }
+    return connection;
 }
 
 bool connection_describe(char text[CONNECTION_ERROR_BYTES])

@@ -3,6 +3,7 @@
 #include <errno.h>
 #include <expat.h>
 #include <inttypes.h>
+#include <libvirt/libvirt-qemu.h>
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -258,4 +259,31 @@ bool guest_has_ticket(const struct guest *g, uint64_t ticket)
 
     free(element);
     return has;
+}
+
+/* qemu takes over the disks of a migrated guest only when the guest is resumed. Before version 10,
+ * it aborts if it is to save a guest without having them, and it has no command to take them. But
+ * it takes a disk that is to be exported, even if the export then fails because no NBD server runs.
+ * If none of this works, the save is still the best chance for the guest's memory. */
+void guest_activate_disks(const struct guest *g)
+{
+    static const char key[] = "\"node-name\":\"";
+    char *nodes = NULL;
+
+    if (virDomainQemuMonitorCommand(g->domain, "{\"execute\":\"query-named-block-nodes\"}", &nodes,
+                                    0) != 0)
+        return;
+    for (const char *at = nodes; (at = strstr(at, key)) != NULL;) {
+        const char *command;
+        char *answer = NULL;
+
+        at += strlen(key);
+        command = arena_printf(&g->driver->call,
+                               "{\"execute\":\"block-export-add\",\"arguments\":{\"type\":\"nbd\","
+                               "\"id\":\"holdfast\",\"node-name\":\"%.*s\"}}",
+                               (int)strcspn(at, "\""), at);
+        virDomainQemuMonitorCommand(g->domain, command, &answer, 0);
+        free(answer);
+    }
+    free(nodes);
 }

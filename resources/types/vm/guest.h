@@ -52,6 +52,8 @@ struct state guest_state_folder(const struct guest *g, const struct value *prope
 /* The ticket of a migration is a note in the running guest's XML, and so travels with it. */
 bool guest_set_ticket(const struct guest *g, uint64_t ticket);
 bool guest_has_ticket(const struct guest *g, uint64_t ticket);
+/* Prepare a guest that has not run since its live migration for a save. */
+void guest_activate_disks(const struct guest *g);
 
 /* start.c: online() and clean_up() of resources/driver/driver.h. */
 enum driver_outcome guest_start(struct guest *g);

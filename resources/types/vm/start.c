@@ -1,4 +1,5 @@
 /* Brings the guest online: takes it over, receives it from a migration, restores it or boots it.
+ * A boot in place of a resumption is reported with a code.
  *
  * libvirtd finishes a start even if the driver is killed meanwhile. So a HOLD_UNDO stands from
  * before the request until the paused guest is held and its saved state is used up. Otherwise a
@@ -9,7 +10,7 @@
 #include <stdlib.h>
 
 #include "base/error.h"
-#include "resources/types/vm/guest.h"
+#include "resources/types/vm/fetch.h"
 #include "resources/types/vm/transfer.h"
 
 #define UNDO_WORDS ": the start of guest " /* In the hold's path, before the guest's name. */
@@ -18,8 +19,9 @@ enum { NOTICE_MS = 5000, NOTICE_STEP_MS = 20, UNDO_LIMIT_MS = 60000, UNDO_QUIET_
 
 struct start {
     struct guest *guest;
-    struct state state;
-    struct state_files files;
+    struct resumption from;
+    bool is_repeated;    /* A former driver has taken the hold, and may have let the guest run. */
+    bool is_taken_over;  /* The guest was running already. */
     bool may_run_unheld; /* A guest that was there before is not known to be paused or gone. */
     const char *how;     /* For people. */
 };
@@ -45,44 +47,6 @@ static enum driver_outcome fail_to_claim(const struct guest *g)
     return driver_say(DRIVER_NOWHERE, ERROR_ALREADY_EXISTS,
                       "another resource runs guest %s on this node: give each its own Domain",
                       g->name);
-}
-
-/* ----------------------------------------------------------------- StatePath */
-
-static enum driver_outcome read_states(struct start *s)
-{
-    const char *folder = s->state.folder;
-
-    if (folder[0] == '\0')
-        return DRIVER_DONE;
-    if (folder[0] != '/')
-        return driver_say(DRIVER_NOWHERE, ERROR_CLUSTER_RESOURCE_CONFIGURATION_ERROR,
-                          "StatePath must be an absolute path, not %s", folder);
-    driver_progress(CONNECTION_CALL_MS, "the folder %s", folder);
-    if (!state_read(&s->state, &s->files))
-        return driver_say(DRIVER_NOT_HERE, error_from_errno(errno),
-                          "cannot read StatePath %s: %s; the guest may have a saved state there: "
-                          "mount or make the folder",
-                          folder, strerror(errno));
-    if (s->files.later != NULL)
-        return driver_fail(ERROR_INVALID_STATE,
-                           "%s is from a later owner, another group or cluster, or from before a "
-                           "restore; if the guest runs nowhere, remove its files there, or keep "
-                           "its state as docs/types/vm.md says",
-                           s->files.later);
-    return DRIVER_DONE;
-}
-
-static enum driver_outcome use_up_states(const struct start *s)
-{
-    if (s->state.folder[0] == '\0')
-        return DRIVER_DONE;
-    driver_progress(CONNECTION_CALL_MS, "the folder %s", s->state.folder);
-    if (state_use_up(&s->state))
-        return DRIVER_DONE;
-    return driver_say(DRIVER_NOT_HERE, error_from_errno(errno),
-                      "cannot note in StatePath %s that the guest runs: %s; make it writable",
-                      s->state.folder, strerror(errno));
 }
 
 /* ------------------------------------------------------ a guest that is there */
@@ -118,18 +82,25 @@ static enum driver_outcome take_over(struct start *s, bool is_running)
     s->how = is_running ? "taken over: the guest was running already" : "migrated live";
     /* A running guest has made each saved state old. If that cannot be noted, the guest is refused
      * and runs on; with a hold it would be killed. */
-    outcome = is_running ? use_up_states(s) : DRIVER_DONE;
+    s->is_taken_over = is_running;
+    outcome = is_running ? resumption_use_up(&s->from, NULL) : DRIVER_DONE;
     if (outcome == DRIVER_DONE)
         return guest_hold(s->guest, &q);
     qemu_close(&q);
     return outcome;
 }
 
+static bool is_migrated_copy(const struct start *s)
+{
+    const struct state_file *moved = &s->from.files.newest[STATE_MOVED];
+
+    return moved->path != NULL && guest_has_ticket(s->guest, moved->ticket);
+}
+
 /* Hold or destroy a guest that libvirt has already. */
 static enum driver_outcome meet(struct start *s)
 {
     struct guest *g = s->guest;
-    const struct state_file *moved = &s->files.newest[STATE_MOVED];
     int state = guest_state(g, NULL);
 
     if (state == VIR_DOMAIN_SHUTOFF)
@@ -138,7 +109,7 @@ static enum driver_outcome meet(struct start *s)
         return fail_in_libvirt("tell the state of");
     if (state != VIR_DOMAIN_PAUSED && state != VIR_DOMAIN_CRASHED)
         return take_over(s, true);
-    if (moved->path != NULL && guest_has_ticket(g, moved->ticket))
+    if (is_migrated_copy(s))
         return take_over(s, false);
     driver_log("destroying a paused copy of the guest: it may be older than the guest's disks");
     return destroy(g) ? DRIVER_DONE : fail_in_libvirt("destroy a paused copy of");
@@ -150,7 +121,7 @@ static enum driver_outcome create_paused(struct start *s)
 {
     struct guest *g = s->guest;
     struct driver *d = g->driver;
-    const char *saved = s->files.newest[STATE_SAVED].path;
+    const char *saved = s->from.files.newest[STATE_SAVED].path;
     struct transfer t = {.kind = TRANSFER_BOOT,
                          .connection = g->connection,
                          .limit_ms = driver_number(d, "TransferTimeout")};
@@ -196,14 +167,33 @@ static void claim(const struct guest *g)
         driver_log("removed libvirt's managed save image: it may be older than the guest's disks");
 }
 
+/* Get the answer for a held guest that lacks the memory that it was to resume; NULL: it does not.
+ */
+static const char *loss_of(const struct start *s)
+{
+    const struct resumption *from = &s->from;
+
+    if (s->is_taken_over || from->files.newest[STATE_SAVED].path != NULL || is_migrated_copy(s))
+        return NULL;
+    if (from->loss != NULL)
+        return arena_printf(&s->guest->driver->call,
+                            "the guest has booted anew, and its memory is lost: %s", from->loss);
+    return s->is_repeated ? from->noted_loss : NULL;
+}
+
 /* Let the held guest run. */
 static enum driver_outcome release(struct start *s)
 {
     struct guest *g = s->guest;
-    enum driver_outcome outcome = use_up_states(s);
+    const char *loss = loss_of(s), *aside = NULL;
+    enum driver_outcome outcome = resumption_set_aside(&s->from, &aside);
     char error[CONNECTION_ERROR_BYTES];
     int state;
 
+    if (aside != NULL)
+        loss = arena_printf(&g->driver->call, "%s; %s", loss != NULL ? loss : s->how, aside);
+    if (outcome == DRIVER_DONE)
+        outcome = resumption_use_up(&s->from, loss);
     if (outcome != DRIVER_DONE)
         return outcome;
     holds_drop(g->driver->holds, HOLD_UNDO);
@@ -217,6 +207,8 @@ static enum driver_outcome release(struct start *s)
         (state == VIR_DOMAIN_PAUSED && virDomainResume(g->domain) != 0))
         return fail_in_libvirt("resume");
     claim(g);
+    if (loss != NULL)
+        return driver_deviate(ERROR_RESOURCE_FAILED, "%s", loss);
     return driver_say(DRIVER_DONE, 0, "%s", s->how);
 }
 
@@ -234,10 +226,12 @@ static enum driver_outcome start(struct start *s)
                           "give Domain the path of an XML file",
                           g->name);
     s->may_run_unheld = guest_state(g, NULL) != VIR_DOMAIN_PAUSED;
-    s->state = guest_state_folder(g, g->driver->properties);
-    outcome = read_states(s);
+    s->is_repeated = g->qemu.fd >= 0;
+    outcome = resumption_find(g, &s->from);
     if (outcome == DRIVER_DONE && g->qemu.fd < 0)
         outcome = meet(s);
+    if (outcome == DRIVER_DONE && g->qemu.fd < 0)
+        outcome = fetch_migrated(&s->from);
     if (outcome == DRIVER_DONE && g->qemu.fd < 0)
         outcome = create_paused(s);
     return outcome == DRIVER_DONE ? release(s) : outcome;

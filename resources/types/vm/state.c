@@ -9,9 +9,12 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+enum { NOTE_BYTES_MAX = 4096 };
+
 static const char *const kind_names[STATE_KINDS] = {
-    [STATE_RAN] = "ran",       [STATE_SAVING] = "saving", [STATE_SAVED] = "saved",
-    [STATE_MOVING] = "moving", [STATE_MOVED] = "moved",
+    [STATE_RAN] = "ran",     [STATE_STOPPING] = "stopping", [STATE_SAVING] = "saving",
+    [STATE_SAVED] = "saved", [STATE_ASIDE] = "aside",       [STATE_MOVING] = "moving",
+    [STATE_MOVED] = "moved",
 };
 
 struct entry {
@@ -78,6 +81,14 @@ static bool sync_path(const char *path)
     return error == 0;
 }
 
+/* Make an empty file, unless it is there. */
+static bool mark(const char *path)
+{
+    int fd = open(path, O_WRONLY | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600);
+
+    return fd >= 0 && close(fd) == 0;
+}
+
 static bool remove_file(const char *path)
 {
     return unlink(path) == 0 || errno == ENOENT;
@@ -104,25 +115,76 @@ bool state_read(const struct state *s, struct state_files *ret)
     return true;
 }
 
+/* Get the guest of a file that is named GUEST.TOKEN.ran; NULL for any other file. */
+static const char *guest_of_ran(const struct state *s, const char *name)
+{
+    const char *kind = strrchr(name, '.'), *token;
+
+    if (kind == NULL || strcmp(kind + 1, kind_names[STATE_RAN]) != 0)
+        return NULL;
+    token = memrchr(name, '.', (size_t)(kind - name));
+    return token != NULL ? arena_strndup(s->arena, name, (size_t)(token - name)) : NULL;
+}
+
+bool state_other_guests(const struct state *s, const struct state_guest **ret)
+{
+    DIR *folder = opendir(s->folder);
+    const struct state_guest *first = NULL;
+    const struct dirent *found;
+    int error;
+
+    if (folder == NULL)
+        return false;
+    while (errno = 0, (found = readdir(folder)) != NULL) {
+        const char *name = guest_of_ran(s, found->d_name);
+        struct state_guest *guest;
+
+        if (name == NULL || strcmp(name, s->guest) == 0)
+            continue;
+        guest = arena_alloc(s->arena, sizeof *guest);
+        *guest = (struct state_guest){name, first};
+        first = guest;
+    }
+    error = errno;
+    closedir(folder);
+    errno = error;
+    *ret = first;
+    return error == 0;
+}
+
 /* The mark comes before the list: of two owners that do this at once, the earlier one sees the
  * later one's mark, or the later one removes what the earlier one has made. */
-bool state_use_up(const struct state *s)
+bool state_use_up(const struct state *s, const char *note)
 {
     const char *ran = state_path(s, STATE_RAN, 0);
     struct entry *entries;
 
-    if (!state_mark(ran) || !sync_path(s->folder) || !list(s, &entries))
+    if (!mark(ran) || !sync_path(s->folder) || !list(s, &entries))
         return false;
     for (const struct entry *e = entries; e != NULL; e = e->next) {
         errno = ESTALE;
         if (e->file.token > s->token)
             return false;
     }
+    state_set_note(ran, note);
     for (const struct entry *e = entries; e != NULL; e = e->next) {
-        if (strcmp(e->file.path, ran) != 0 && !remove_file(e->file.path))
+        bool stays =
+            e->file.token == s->token && (e->kind == STATE_RAN || e->kind == STATE_STOPPING);
+
+        if (!stays && !remove_file(e->file.path))
             return false;
     }
     return sync_path(s->folder);
+}
+
+bool state_begin_stop(const struct state *s)
+{
+    return mark(state_path(s, STATE_STOPPING, 0)) && sync_path(s->folder);
+}
+
+bool state_forget_stop(const struct state *s)
+{
+    return remove_file(state_path(s, STATE_STOPPING, 0));
 }
 
 const char *state_path(const struct state *s, enum state_kind kind, uint64_t ticket)
@@ -132,11 +194,25 @@ const char *state_path(const struct state *s, enum state_kind kind, uint64_t tic
                         ticket != 0 ? arena_printf(s->arena, "-%" PRIu64, ticket) : "");
 }
 
-bool state_mark(const char *path)
+bool state_set_note(const char *path, const char *note)
 {
-    int fd = open(path, O_WRONLY | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600);
+    int fd = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_NOFOLLOW | O_CLOEXEC, 0600);
+    bool written = fd >= 0 && dprintf(fd, "%s", note) >= 0;
 
-    return fd >= 0 && close(fd) == 0;
+    return fd >= 0 && close(fd) == 0 && written;
+}
+
+const char *state_note(const struct state *s, const char *path)
+{
+    int fd = path != NULL ? open(path, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC) : -1;
+    char note[NOTE_BYTES_MAX];
+    ssize_t len;
+
+    if (fd < 0)
+        return "";
+    len = read(fd, note, sizeof note);
+    close(fd);
+    return len > 0 ? arena_strndup(s->arena, note, (size_t)len) : "";
 }
 
 /* libvirt begins the file with "LibvirtQemudPart", and changes that as its last step. */

@@ -1,11 +1,14 @@
 /* The folder StatePath, which all nodes share. Its files are named GUEST.TOKEN.KIND, after the
  * fencing token of the owner that made them:
  *
- *   ran             the guest may have run under this token; an empty file
+ *   ran             the guest may have run under this token; its note: resumption.c
+ *   stopping        the guest is to keep its memory through a stop that has begun; if it has not,
+ *                   the note may say why
  *   saving          a state that libvirt is writing; never resumed
  *   saved           a complete state
- *   moving-TICKET   a live migration has begun; an empty file
+ *   moving-TICKET   a live migration has begun; the note is the URI of its target
  *   moved-TICKET    it has succeeded: the paused copy that carries TICKET is the guest
+ *   aside           what was `saved` or `moved` when Domain was changed; never resumed
  *
  * Invariant: a guest is resumed only from the last instant at which it ran. An older state does not
  * fit the guest's disks and would corrupt them, and libvirt restores any file any number of times.
@@ -22,7 +25,18 @@
 
 #include "base/value.h"
 
-enum state_kind { STATE_RAN, STATE_SAVING, STATE_SAVED, STATE_MOVING, STATE_MOVED, STATE_KINDS };
+enum { STATE_SYNC_MS = 120000 }; /* Time for state_commit(). */
+
+enum state_kind {
+    STATE_RAN,
+    STATE_STOPPING,
+    STATE_SAVING,
+    STATE_SAVED,
+    STATE_ASIDE,
+    STATE_MOVING, /* This kind and the later ones have a ticket. */
+    STATE_MOVED,
+    STATE_KINDS
+};
 
 /* One guest's part of the folder, as the owner with `token` sees it. All members are borrowed. */
 struct state {
@@ -41,14 +55,27 @@ struct state_files {
     const char *later; /* A file with a higher token than the owner's; NULL: none. */
 };
 
+struct state_guest {
+    const char *name;
+    const struct state_guest *next;
+};
+
 bool state_read(const struct state *s, struct state_files *ret);
-/* Carry out rule 2. Fails with ESTALE if there is a file of a later owner. */
-bool state_use_up(const struct state *s);
+/* List the other guests that have a `ran` in the folder. */
+bool state_other_guests(const struct state *s, const struct state_guest **ret);
+/* Carry out rule 2, but keep this owner's `stopping`. The `ran` gets `note` if the disk has room.
+ * Fails with ESTALE if there is a file of a later owner. */
+bool state_use_up(const struct state *s, const char *note);
+/* Make this owner's `stopping`, durably, or remove it. */
+bool state_begin_stop(const struct state *s);
+bool state_forget_stop(const struct state *s);
 
 /* Get the path of this owner's file of a kind. `ticket` is 0 for kinds that have none. */
 const char *state_path(const struct state *s, enum state_kind kind, uint64_t ticket);
-/* Make an empty file. */
-bool state_mark(const char *path);
+/* Make the file if it is missing, and let `note` be its contents. */
+bool state_set_note(const char *path, const char *note);
+/* Get the note of a file; "" if it has none or cannot be read, or if `path` is NULL. */
+const char *state_note(const struct state *s, const char *path);
 /* Return whether libvirt has written the whole state at `path`. */
 bool state_is_complete(const char *path);
 /* Give the file `from` the name `to`, once its contents are durable, and make the name durable. */

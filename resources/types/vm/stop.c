@@ -1,4 +1,5 @@
-/* Takes the guest offline in one of the five ways of actions.h.
+/* Takes the guest offline in one of the five ways of actions.h. If that way fails, the guest runs
+ * on; where the stop is unavoidable, the gentlest way that is left follows.
  *
  * A save or migration goes on in libvirtd when the driver is replaced or the connection is lost. So
  * each is judged by what it has left: the guest's process, and the files in StatePath. */
@@ -11,28 +12,54 @@
 #include "base/clock.h"
 #include "base/error.h"
 #include "resources/types/vm/actions.h"
-#include "resources/types/vm/guest.h"
+#include "resources/types/vm/resumption.h"
 #include "resources/types/vm/transfer.h"
 #include "resources/types/vm/watch.h"
 
 enum {
     ASK_AGAIN_MS = 10000, /* A guest that is still booting misses the power button. */
     EXIT_MS = 5000,       /* Time for qemu to end after libvirt has finished with it. */
-    SYNC_MS = 120000,
+    STEP_MS = 100,        /* The lease may end at any time: see driver_time_left_ms(). */
+    /* A save leaves this part of the TerminateBudget to a shutdown, up to the maximum. */
+    SHUTDOWN_PARTS = 4,
+    SHUTDOWN_PART_MS_MAX = 30000,
 };
 
-#define stays(code, ...) driver_say(DRIVER_STAYS_ONLINE, code, __VA_ARGS__)
+struct stop {
+    struct guest *guest;
+    struct state state; /* Its folder is "" until open_folder() has found one. */
+    const char *how;    /* After DRIVER_DONE: how the guest has ended. */
+    /* After DRIVER_STAYS_ONLINE: why the way has failed, and what the operator can do. */
+    uint32_t code;
+    const char *why, *remedy;
+};
+
+#define words(s, ...) arena_printf(&(s)->guest->driver->call, __VA_ARGS__)
+
+static enum driver_outcome done(struct stop *s, const char *how)
+{
+    s->how = how;
+    return DRIVER_DONE;
+}
+
+static enum driver_outcome stays(struct stop *s, uint32_t code, const char *why, const char *remedy)
+{
+    s->code = code;
+    s->why = why;
+    s->remedy = remedy;
+    return DRIVER_STAYS_ONLINE;
+}
 
 static uint32_t newest_number(const struct guest *g, const char *name)
 {
     return type_get_dword(g->driver->type, g->driver->newest, name);
 }
 
-static enum driver_outcome turn_off(const struct guest *g, const char *text)
+static enum driver_outcome turn_off(struct stop *s)
 {
     driver_progress(EXIT_MS, "qemu to end");
-    qemu_turn_off(&g->qemu); /* If it is still there, the guardian waits for it. */
-    return driver_say(DRIVER_DONE, 0, "%s", text);
+    qemu_turn_off(&s->guest->qemu); /* If it is still there, the guardian waits for it. */
+    return done(s, "turned off");
 }
 
 /* ----------------------------------------------------------------- shut down */
@@ -50,66 +77,129 @@ static bool ask_to_shut_down(struct guest *g, char error[CONNECTION_ERROR_BYTES]
     return false;
 }
 
-static enum driver_outcome shut_down(struct guest *g, bool by_force, const char *remark)
+/* Wait up to `wait_ms` for the end of the guest. Returns false if the TerminateBudget ends first.
+ */
+static bool wait_for_shutdown(const struct guest *g, uint32_t wait_ms)
 {
+    uint64_t until_ms = clock_boot_ms() + wait_ms;
+
+    driver_progress(wait_ms, "the guest to shut down");
+    while (!qemu_has_ended(&g->qemu, STEP_MS) && clock_boot_ms() < until_ms)
+        if (driver_time_left_ms(g->driver) <= STEP_MS)
+            return false;
+    return true;
+}
+
+static enum driver_outcome judge_shutdown(struct stop *s)
+{
+    enum ending ending = watch_ending();
+
+    if (ending == ENDING_SHUT_DOWN || ending == ENDING_UNKNOWN)
+        return done(s, "shut down");
+    return driver_fail(ERROR_PROCESS_ABORTED,
+                       "the guest ended before it had shut down; see libvirt's log of the guest");
+}
+
+static enum driver_outcome shut_down(struct stop *s)
+{
+    struct guest *g = s->guest;
     uint32_t limit_ms = newest_number(g, "StopTimeout");
     uint64_t now_ms = clock_boot_ms(), until_ms = now_ms + limit_ms;
     char error[CONNECTION_ERROR_BYTES];
-    bool asked = false;
-    const char *why;
+    bool asked = false, has_time = true;
 
-    for (; now_ms < until_ms && !qemu_has_ended(&g->qemu, 0); now_ms = clock_boot_ms()) {
-        uint32_t wait_ms =
-            until_ms - now_ms < ASK_AGAIN_MS ? (uint32_t)(until_ms - now_ms) : ASK_AGAIN_MS;
-
+    for (; has_time && now_ms < until_ms && !qemu_has_ended(&g->qemu, 0);
+         now_ms = clock_boot_ms()) {
         asked |= ask_to_shut_down(g, error);
         if (!asked)
             break;
-        driver_progress(wait_ms, "the guest to shut down");
-        qemu_has_ended(&g->qemu, wait_ms);
+        has_time = wait_for_shutdown(
+            g, until_ms - now_ms < ASK_AGAIN_MS ? (uint32_t)(until_ms - now_ms) : ASK_AGAIN_MS);
     }
     if (qemu_has_ended(&g->qemu, 0))
-        return driver_say(DRIVER_DONE, 0, "shut down%s", remark);
-    why = asked ? arena_printf(&g->driver->call,
-                               "the guest has not shut down within %" PRIu32 " ms, its StopTimeout",
-                               limit_ms)
-                : arena_printf(&g->driver->call, "cannot ask the guest to shut down: %s", error);
-    if (by_force)
-        return turn_off(g, arena_printf(&g->driver->call, "turned off: %s%s", why, remark));
-    return stays(asked ? ERROR_TIMEOUT : ERROR_RESOURCE_FAILED,
-                 "%s; it runs on: %s, or use shut-down-force", why,
-                 asked ? "raise StopTimeout" : "see to libvirtd");
+        return judge_shutdown(s);
+    if (!asked)
+        return stays(s, ERROR_RESOURCE_FAILED,
+                     words(s, "cannot ask the guest to shut down: %s", error),
+                     "it runs on: see to libvirtd, or use shut-down-force");
+    return stays(
+        s, ERROR_TIMEOUT,
+        has_time ? words(s, "the guest has not shut down within %" PRIu32 " ms, its StopTimeout",
+                         limit_ms)
+                 : "the guest has not shut down within its TerminateBudget",
+        "it runs on: raise StopTimeout, or use shut-down-force");
+}
+
+static enum driver_outcome shut_down_by_force(struct stop *s)
+{
+    enum driver_outcome outcome = shut_down(s);
+
+    if (outcome != DRIVER_STAYS_ONLINE)
+        return outcome;
+    turn_off(s);
+    return done(s, words(s, "turned off: %s", s->why));
 }
 
 /* --------------------------------------------------------- save and migration */
 
-/* Wait until libvirt is done with whatever a former driver has asked of it. Returns whether a new
- * transfer can begin. */
-static bool prepare(struct guest *g, const struct state *s, char error[CONNECTION_ERROR_BYTES])
+static const char *save_interruption(const void *driver)
 {
-    struct transfer await = {.kind = TRANSFER_AWAIT,
-                             .limit_ms = newest_number(g, "TransferTimeout")};
+    const struct driver *d = driver;
+    uint32_t part_ms = d->budget_ms / SHUTDOWN_PARTS;
+
+    if (driver_time_left_ms(d) > (part_ms < SHUTDOWN_PART_MS_MAX ? part_ms : SHUTDOWN_PART_MS_MAX))
+        return NULL;
+    return "its TerminateBudget is nearly used up";
+}
+
+/* A migration leaves time for a save, too. */
+static const char *migration_interruption(const void *driver)
+{
+    const struct driver *d = driver;
+
+    if (driver_stop_is_withdrawn())
+        return "the move was cancelled or undone";
+    return driver_time_left_ms(d) > d->budget_ms / 2 ? NULL
+                                                     : "half of its TerminateBudget is used up";
+}
+
+/* Wait until libvirt is done with whatever a former driver has asked of it. Returns whether `t` can
+ * begin, and sets its domain. */
+static bool prepare(struct stop *s, struct transfer *t, char error[CONNECTION_ERROR_BYTES])
+{
+    struct guest *g = s->guest;
+    struct transfer await = *t;
+    struct state_files files;
 
     snprintf(error, CONNECTION_ERROR_BYTES, "its process has ended");
     if (qemu_has_ended(&g->qemu, 0) || !guest_look_up(g, error) || g->domain == NULL)
         return false;
-    await.domain = g->domain;
+    await.kind = TRANSFER_AWAIT;
+    await.domain = t->domain = g->domain;
     if (transfer_run(&await, error) != TRANSFER_DONE) {
-        qemu_has_ended(&g->qemu, EXIT_MS);
+        qemu_has_ended(&g->qemu, t->interruption(t->data) == NULL ? EXIT_MS : 0);
         return false;
     }
     if (qemu_has_ended(&g->qemu, 0))
         return false;
-    if (state_use_up(s)) /* StatePath may have been changed to a folder with old files. */
+    if (t->interruption(t->data) != NULL) {
+        snprintf(error, CONNECTION_ERROR_BYTES, "%s", t->interruption(t->data));
+        return false;
+    }
+    /* The stop may have interrupted the start that was to resume a migrated guest. */
+    if (state_read(&s->state, &files) && files.newest[STATE_MOVED].path != NULL)
+        guest_activate_disks(g);
+    /* StatePath may have been changed to a folder with old files. */
+    if (state_use_up(&s->state, resumption_note(g, NULL)))
         return true;
-    snprintf(error, CONNECTION_ERROR_BYTES, "%s: %s", s->folder, strerror(errno));
+    snprintf(error, CONNECTION_ERROR_BYTES, "%s: %s", s->state.folder, strerror(errno));
     return false;
 }
 
 /* Rename the file of a transfer that has ended the guest's process; see rule 1 of state.h. */
 static enum driver_outcome commit(const struct state *s, const char *from, const char *to)
 {
-    driver_progress(SYNC_MS, "the disk of %s", s->folder);
+    driver_progress(STATE_SYNC_MS, "the disk of %s", s->folder);
     if (state_commit(s, from, to))
         return DRIVER_DONE;
     return driver_fail(error_from_errno(errno), "cannot complete %s: %s; the guest will boot anew",
@@ -127,32 +217,37 @@ static bool lacks_room(const struct guest *g, const char *folder, uint64_t *ret_
     return *ret_free_kib < virDomainGetMaxMemory(g->domain);
 }
 
-static enum driver_outcome stay_unsaved(struct guest *g, const struct state *s, const char *error)
+static enum driver_outcome stay_unsaved(struct stop *s, const char *error)
 {
     uint64_t free_kib;
 
-    state_abandon(s); /* First: a later driver could take the file for the guest's last state. */
+    /* First: a later driver could take the file for the guest's last state. */
+    state_abandon(&s->state);
     watch_resume(true);
-    if (lacks_room(g, s->folder, &free_kib))
-        return stays(ERROR_DISK_FULL,
-                     "cannot save the guest: %s has only %" PRIu64 " KiB free; the guest runs on: "
-                     "make room, or use shut-down (libvirt: %s)",
-                     s->folder, free_kib, error);
-    return stays(ERROR_RESOURCE_FAILED,
-                 "cannot save the guest: %s; it runs on: mend that, or use shut-down or turn-off",
-                 error);
+    if (lacks_room(s->guest, s->state.folder, &free_kib))
+        return stays(
+            s, ERROR_DISK_FULL,
+            words(s, "cannot save the guest: %s has only %" PRIu64 " KiB free", s->state.folder,
+                  free_kib),
+            words(s, "the guest runs on: make room, or use shut-down (libvirt: %s)", error));
+    return stays(s, ERROR_RESOURCE_FAILED, words(s, "cannot save the guest: %s", error),
+                 "it runs on: mend that, or use shut-down or turn-off");
 }
 
-static enum driver_outcome save(struct guest *g, const struct state *s)
+static enum driver_outcome save(struct stop *s)
 {
-    const char *saving = state_path(s, STATE_SAVING, 0), *saved = state_path(s, STATE_SAVED, 0);
-    struct transfer t = {
-        .kind = TRANSFER_SAVE, .text = saving, .limit_ms = newest_number(g, "TransferTimeout")};
+    struct guest *g = s->guest;
+    const char *saving = state_path(&s->state, STATE_SAVING, 0);
+    const char *saved = state_path(&s->state, STATE_SAVED, 0);
+    struct transfer t = {.kind = TRANSFER_SAVE,
+                         .text = saving,
+                         .limit_ms = newest_number(g, "TransferTimeout"),
+                         .interruption = save_interruption,
+                         .data = g->driver};
     char error[CONNECTION_ERROR_BYTES];
-    bool has_begun = prepare(g, s, error);
+    bool has_begun = prepare(s, &t, error);
 
     if (has_begun) {
-        t.domain = g->domain;
         /* libvirt would pause the guest, too. But a libvirtd that restarts then resumes it, even
          * if the file is complete by then, and the file would be older than the disks. */
         if (virDomainSuspend(g->domain) != 0)
@@ -161,17 +256,18 @@ static enum driver_outcome save(struct guest *g, const struct state *s)
             qemu_has_ended(&g->qemu, EXIT_MS);
     }
     if (!qemu_has_ended(&g->qemu, 0))
-        return stay_unsaved(g, s, error);
+        return stay_unsaved(s, error);
     if (access(saved, F_OK) != 0) { /* Otherwise a former driver has done all. */
         /* The guest may have run on after the save of an earlier call. */
         if ((g->has_answered && !has_begun) || !state_is_complete(saving))
             return driver_fail(ERROR_RESOURCE_FAILED,
                                "the guest ended before it was saved, and will boot anew: %s",
                                error);
-        if (commit(s, saving, saved) != DRIVER_DONE)
+        if (commit(&s->state, saving, saved) != DRIVER_DONE)
             return DRIVER_FAILED;
     }
-    return driver_say(DRIVER_DONE, 0, "saved to %s", saved);
+    state_forget_stop(&s->state);
+    return done(s, words(s, "saved to %s", saved));
 }
 
 static const char *destination_uri(const struct guest *g, const char *property)
@@ -184,19 +280,23 @@ static const char *destination_uri(const struct guest *g, const char *property)
 }
 
 /* Returns whether libvirt says that the guest has arrived. */
-static bool send_guest(struct guest *g, const struct state *s, char error[CONNECTION_ERROR_BYTES])
+static bool send_guest(struct stop *s, char error[CONNECTION_ERROR_BYTES])
 {
+    struct guest *g = s->guest;
     /* The ticket tells this copy from one that an earlier attempt has left on the other node. */
     uint64_t ticket = clock_boot_ns();
-    const struct transfer t = {.kind = TRANSFER_MIGRATE,
-                               .domain = g->domain,
-                               .text = destination_uri(g, "MigrationUri"),
-                               .data_uri = destination_uri(g, "MigrationDataUri"),
-                               .limit_ms = newest_number(g, "TransferTimeout")};
+    struct transfer t = {.kind = TRANSFER_MIGRATE,
+                         .text = destination_uri(g, "MigrationUri"),
+                         .data_uri = destination_uri(g, "MigrationDataUri"),
+                         .limit_ms = newest_number(g, "TransferTimeout"),
+                         .interruption = migration_interruption,
+                         .data = g->driver};
     enum transfer_result result = TRANSFER_FAILED;
 
-    if (!state_mark(state_path(s, STATE_MOVING, ticket)))
-        snprintf(error, CONNECTION_ERROR_BYTES, "%s: %s", s->folder, strerror(errno));
+    if (!prepare(s, &t, error))
+        return false;
+    if (!state_set_note(state_path(&s->state, STATE_MOVING, ticket), t.text))
+        snprintf(error, CONNECTION_ERROR_BYTES, "%s: %s", s->state.folder, strerror(errno));
     else if (!guest_set_ticket(g, ticket))
         snprintf(error, CONNECTION_ERROR_BYTES, "%s", virGetLastErrorMessage());
     else
@@ -218,111 +318,224 @@ static bool has_left(struct guest *g)
             reason == VIR_DOMAIN_SHUTOFF_MIGRATED);
 }
 
-/* If the migration has failed and has left the guest here, `*ret_why` says why. */
-static enum driver_outcome migrate(struct guest *g, const struct state *s, const char **ret_why)
+static enum driver_outcome stay_unmigrated(struct stop *s, const char *error)
 {
-    const char *node = g->driver->destination;
+    const struct driver *d = s->guest->driver;
+
+    state_abandon(&s->state);
+    if (driver_stop_is_withdrawn())
+        return stays(s, ERROR_CANCELLED,
+                     words(s, "the live migration to %s was aborted", d->destination),
+                     "the guest runs on");
+    return stays(s, ERROR_RESOURCE_FAILED,
+                 words(s, "cannot migrate the guest to %s: %s", d->destination, error),
+                 "it runs on: check MigrationUri and libvirt there, or move with save");
+}
+
+static enum driver_outcome migrate(struct stop *s)
+{
+    struct guest *g = s->guest;
     char error[CONNECTION_ERROR_BYTES];
-    bool sent = prepare(g, s, error) && send_guest(g, s, error);
+    bool sent = send_guest(s, error);
     struct state_files files = {0};
     const struct state_file *moving = &files.newest[STATE_MOVING];
 
     if (sent)
         qemu_turn_off(&g->qemu);
-    if (!sent && !qemu_has_ended(&g->qemu, 0)) {
-        state_abandon(s);
-        *ret_why = arena_printf(&g->driver->call, "%s", error);
-        return stays(ERROR_RESOURCE_FAILED,
-                     "cannot migrate the guest to %s: %s; it runs on: check MigrationUri and "
-                     "libvirt there, or move with save",
-                     node, error);
-    }
-    state_read(s, &files);
+    if (!sent && !qemu_has_ended(&g->qemu, 0))
+        return stay_unmigrated(s, error);
+    state_read(&s->state, &files);
     if (files.newest[STATE_MOVED].path == NULL) { /* Otherwise a former driver has done all. */
         if (moving->path == NULL && !sent)        /* A former driver may have saved it instead. */
-            *ret_why = "it was given up";
+            return stays(s, ERROR_RESOURCE_FAILED, "its live migration was given up",
+                         "it has ended");
         if (moving->path == NULL || !(sent || has_left(g)))
             return driver_fail(ERROR_RESOURCE_FAILED,
                                "the guest ended before it had migrated, and will boot anew: %s",
                                sent ? "StatePath cannot be read" : error);
-        if (commit(s, moving->path, state_path(s, STATE_MOVED, moving->ticket)) != DRIVER_DONE)
+        if (commit(&s->state, moving->path, state_path(&s->state, STATE_MOVED, moving->ticket)) !=
+            DRIVER_DONE)
             return DRIVER_FAILED;
     }
-    return driver_say(DRIVER_DONE, 0, "migrated live to %s", node);
+    state_forget_stop(&s->state);
+    return done(s, words(s, "migrated live to %s", g->driver->destination));
 }
 
 /* ---------------------------------------------------------------- the choice */
 
-static enum action action_of(const struct guest *g)
+static bool is_instructed(const struct driver *d)
 {
-    const struct driver *d = g->driver;
-
-    if (d->instruction != NULL && d->instruction->type == VALUE_UINT)
-        return d->instruction->uint <= ACTION_MIGRATE ? (enum action)d->instruction->uint
-                                                      : ACTION_SAVE;
-    if (d->destination != NULL && newest_number(g, "LiveMigration") != 0)
-        return ACTION_MIGRATE;
-    return (enum action)newest_number(g, "OfflineAction");
+    return d->instruction != NULL && d->instruction->type == VALUE_UINT;
 }
 
-/* `*ret_why` is set only if a migration has failed and another action may follow. */
-static enum driver_outcome stop(struct guest *g, enum action action, const char **ret_why)
+static const char *newest_folder(struct driver *d)
 {
-    struct driver *d = g->driver;
-    struct state s;
+    return type_get_text(d->type, d->newest, "StatePath", &d->call);
+}
 
-    if (action == ACTION_TURN_OFF)
-        return turn_off(g, "turned off");
-    if (action == ACTION_SHUT_DOWN || action == ACTION_SHUT_DOWN_FORCE)
-        return shut_down(g, action == ACTION_SHUT_DOWN_FORCE, "");
-    if (action == ACTION_MIGRATE && d->destination == NULL)
-        return stays(ERROR_INVALID_PARAMETER,
-                     "live-migrate is an instruction for a move, and the group does not move; the "
-                     "guest runs on");
-    if (guest_identify(g) != DRIVER_DONE) /* Only a guest that has ended is not known. */
-        return DRIVER_FAILED;
-    s = guest_state_folder(g, d->newest);
-    if (s.folder[0] == '/')
-        return action == ACTION_SAVE ? save(g, &s) : migrate(g, &s, ret_why);
+/* Note in StatePath that the guest is to keep its memory, so that the next start knows it if this
+ * stop is cut short. If that fails, so will the transfer, which tells why. */
+static bool open_folder(struct stop *s)
+{
+    if (guest_identify(s->guest) != DRIVER_DONE) /* Only a guest that has ended is not known. */
+        return false;
+    s->state = guest_state_folder(s->guest, s->guest->driver->newest);
+    driver_progress(CONNECTION_CALL_MS, "the folder %s", s->state.folder);
+    state_begin_stop(&s->state);
+    return true;
+}
+
+static enum driver_outcome take(struct stop *s, enum action way)
+{
+    struct driver *d = s->guest->driver;
+
+    if (way == ACTION_TURN_OFF)
+        return turn_off(s);
+    if (way == ACTION_SHUT_DOWN)
+        return shut_down(s);
+    if (way == ACTION_SHUT_DOWN_FORCE)
+        return shut_down_by_force(s);
+    if (way == ACTION_MIGRATE && d->destination == NULL)
+        return stays(s, ERROR_INVALID_PARAMETER,
+                     "live-migrate is an instruction for a move, and the group does not move",
+                     "the guest runs on");
     /* A state on this node's own disk would grow old unseen while the guest runs elsewhere. */
-    if (action == ACTION_SAVE && d->instruction == NULL)
-        return shut_down(g, true, "; set StatePath to have it saved");
-    if (action == ACTION_MIGRATE)
-        *ret_why = "StatePath is not set";
-    return stays(ERROR_CLUSTER_RESOURCE_CONFIGURATION_ERROR,
-                 "cannot %s the guest without StatePath; it runs on: set StatePath to a folder "
-                 "that all nodes share, or use shut-down",
-                 action == ACTION_SAVE ? "save" : "migrate");
+    if (newest_folder(d)[0] != '/')
+        return stays(
+            s, ERROR_CLUSTER_RESOURCE_CONFIGURATION_ERROR,
+            words(s, "cannot %s the guest without StatePath",
+                  way == ACTION_SAVE ? "save" : "migrate"),
+            "it runs on: set StatePath to a folder that all nodes share, or use shut-down");
+    if (!open_folder(s))
+        return DRIVER_FAILED;
+    return way == ACTION_SAVE ? save(s) : migrate(s);
 }
 
-/* LiveMigration is a wish, not an order. The move may be one that cannot be refused, as when the
- * node stops, and a guest that stayed online would then be killed. */
-static enum driver_outcome stop_unmigrated(struct guest *g, const char *why)
-{
-    struct driver *d = g->driver;
-    enum driver_outcome outcome;
-    const char *unused;
+/* The ways that one call has tried. */
+struct attempts {
+    unsigned ways; /* A bit for each enum action. */
+    enum action last;
+    uint32_t code;        /* Of the first failure; 0: none has failed. */
+    const char *failures; /* Why they have failed, each after a "; ". */
+};
 
-    driver_log("cannot migrate the guest to %s, so OfflineAction applies: %s", d->destination, why);
-    outcome = stop(g, (enum action)newest_number(g, "OfflineAction"), &unused);
-    driver_say_more("; its live migration to %s has failed: %s", d->destination, why);
+static enum driver_outcome attempt(struct stop *s, struct attempts *a, enum action way)
+{
+    enum driver_outcome outcome = take(s, way);
+
+    a->ways |= 1U << way;
+    a->last = way;
+    if (outcome != DRIVER_STAYS_ONLINE)
+        return outcome;
+    driver_log("%s", s->why);
+    a->code = a->code != 0 ? a->code : s->code;
+    a->failures = words(s, "%s; %s", a->failures, s->why);
     return outcome;
+}
+
+static enum driver_outcome attempt_offline_action(struct stop *s, struct attempts *a)
+{
+    enum action way = (enum action)newest_number(s->guest, "OfflineAction");
+    enum driver_outcome outcome;
+
+    if (way != ACTION_SAVE || newest_folder(s->guest->driver)[0] == '/')
+        return attempt(s, a, way);
+    outcome = attempt(s, a, ACTION_SHUT_DOWN_FORCE);
+    return outcome == DRIVER_DONE ? done(s, words(s, "%s; set StatePath to have it saved", s->how))
+                                  : outcome;
+}
+
+/* Take the way that the call or the properties have chosen. LiveMigration is a wish, not an order:
+ * if the migration fails, OfflineAction applies, and a save is as good. */
+static enum driver_outcome attempt_chosen(struct stop *s, struct attempts *a)
+{
+    const struct driver *d = s->guest->driver;
+    enum driver_outcome outcome;
+
+    if (is_instructed(d))
+        return attempt(s, a,
+                       d->instruction->uint <= ACTION_MIGRATE ? (enum action)d->instruction->uint
+                                                              : ACTION_SAVE);
+    if (d->destination == NULL || newest_number(s->guest, "LiveMigration") == 0)
+        return attempt_offline_action(s, a);
+    outcome = attempt(s, a, ACTION_MIGRATE);
+    if (outcome != DRIVER_STAYS_ONLINE || driver_stop_is_withdrawn())
+        return outcome;
+    a->failures = words(s, "; its live migration to %s has failed: %s", d->destination, s->why);
+    outcome = attempt_offline_action(s, a);
+    if (outcome == DRIVER_DONE && a->last == ACTION_SAVE)
+        a->code = 0;
+    return outcome;
+}
+
+/* Take the ways that are left, from the gentlest on, until one has ended the guest. */
+static enum driver_outcome attempt_others(struct stop *s, struct attempts *a)
+{
+    enum driver_outcome outcome = DRIVER_STAYS_ONLINE;
+    struct driver *d = s->guest->driver;
+
+    if ((a->ways & 1U << ACTION_SAVE) == 0 && newest_folder(d)[0] == '/' &&
+        save_interruption(d) == NULL)
+        outcome = attempt(s, a, ACTION_SAVE);
+    if (outcome == DRIVER_STAYS_ONLINE && (a->ways & 1U << ACTION_SHUT_DOWN) == 0)
+        outcome = attempt(s, a, ACTION_SHUT_DOWN);
+    return outcome == DRIVER_STAYS_ONLINE ? attempt(s, a, ACTION_TURN_OFF) : outcome;
+}
+
+/* A folder that became StatePath while the guest ran may have an old state, which the next start
+ * must not find. */
+static void use_up_new_folder(const struct stop *s)
+{
+    struct guest *g = s->guest;
+    const struct state state = guest_state_folder(g, g->driver->newest);
+
+    if (state.folder[0] != '/' || g->name == NULL ||
+        strcmp(state.folder, driver_text(g->driver, "StatePath")) == 0)
+        return;
+    driver_progress(CONNECTION_CALL_MS, "the folder %s", state.folder);
+    if (!state_use_up(&state, resumption_note(g, NULL)))
+        driver_log("cannot note in StatePath %s that the guest has run: %s", state.folder,
+                   strerror(errno));
+}
+
+static enum driver_outcome answer_done(const struct stop *s, const struct attempts *a)
+{
+    const char *text = words(s, "%s%s%s", s->how, a->code != 0 ? " instead" : "", a->failures);
+
+    if (a->last != ACTION_SAVE && a->last != ACTION_MIGRATE) {
+        /* The cluster may never hear this answer, so the next start repeats it. */
+        if (s->state.folder[0] != '\0')
+            state_set_note(state_path(&s->state, STATE_STOPPING, 0),
+                           words(s, "at its last stop it was %s", text));
+        use_up_new_folder(s);
+    }
+    return a->code != 0 ? driver_deviate(a->code, "the guest was %s", text)
+                        : driver_say(DRIVER_DONE, 0, "%s", text);
 }
 
 enum driver_outcome guest_stop(struct guest *g)
 {
     struct driver *d = g->driver;
+    struct stop s = {.guest = g, .state.folder = ""};
+    struct attempts a = {.failures = ""};
     enum driver_outcome outcome;
-    const char *why = NULL;
 
     if (!holds_find(d->holds, HOLD_PROCESS, NULL))
         return DRIVER_DONE; /* The clean-up ends what libvirtd may still be starting. */
-    if (holds_find(d->holds, HOLD_UNDO, NULL))
-        return turn_off(g, "ended before it had run");
+    if (holds_find(d->holds, HOLD_UNDO, NULL)) {
+        turn_off(&s);
+        return driver_say(DRIVER_DONE, 0, "ended before it had run");
+    }
     watch_resume(false);
     /* The guardian drops the hold. Until then it tells a later driver that there was a guest. */
-    outcome = stop(g, action_of(g), &why);
-    if (why != NULL && (d->instruction == NULL || d->instruction->type != VALUE_UINT))
-        return stop_unmigrated(g, why);
-    return outcome;
+    outcome = attempt_chosen(&s, &a);
+    if (outcome == DRIVER_STAYS_ONLINE && (driver_must_stop(d) || qemu_has_ended(&g->qemu, 0)))
+        outcome = attempt_others(&s, &a);
+    if (outcome == DRIVER_DONE)
+        return answer_done(&s, &a);
+    if (outcome != DRIVER_STAYS_ONLINE)
+        return outcome;
+    if (s.state.folder[0] != '\0')
+        state_forget_stop(&s.state);
+    return driver_say(DRIVER_STAYS_ONLINE, s.code, "%s; %s", s.why, s.remedy);
 }

@@ -9,14 +9,18 @@
 #include "resources/driver/driver.h"
 #include "resources/types/vm/threads.h"
 
-enum { PROGRESS_MS = 1000, AWAIT_STEP_MS = 50, ABORT_MS = 10000 };
+enum { PROGRESS_MS = 1000, STEP_MS = 100, AWAIT_STEP_MS = 50, ABORT_MS = 10000, SETTLE_MS = 1000 };
 
-/* Shared by the main thread and the transfer's thread, which may outlive transfer_run(). The last
- * of the two frees it. */
+/* Shared by the main thread, the transfer's thread and that of an abort. The two threads may
+ * outlive transfer_run(). The last user frees it. */
 struct running {
     struct transfer transfer; /* With copies of the texts, and references of its own. */
     struct arena arena;
+    /* Under the lock: */
+    unsigned users;
     bool has_ended, is_given_up;
+    bool is_aborted; /* The guest runs here, and the job can no longer succeed. */
+    /* Final once `has_ended` is set: */
     enum transfer_result result;
     char error[CONNECTION_ERROR_BYTES];
 };
@@ -29,6 +33,7 @@ static struct running *running_new(const struct transfer *t)
     struct running *r = xcalloc(1, sizeof *r);
 
     r->transfer = *t;
+    r->users = 2;
     if (t->text != NULL)
         r->transfer.text = arena_printf(&r->arena, "%s", t->text);
     if (t->data_uri != NULL)
@@ -41,8 +46,15 @@ static struct running *running_new(const struct transfer *t)
     return r;
 }
 
-static void running_free(struct running *r)
+static void running_release(struct running *r)
 {
+    bool is_last;
+
+    pthread_mutex_lock(&lock);
+    is_last = --r->users == 0;
+    pthread_mutex_unlock(&lock);
+    if (!is_last)
+        return;
     if (r->transfer.domain != NULL)
         virDomainFree(r->transfer.domain);
     virConnectClose(r->transfer.connection);
@@ -94,73 +106,116 @@ static int call(const struct transfer *t)
     return -1;
 }
 
+static void announce(bool *flag)
+{
+    pthread_mutex_lock(&lock);
+    *flag = true;
+    pthread_cond_broadcast(&ended);
+    pthread_mutex_unlock(&lock);
+}
+
 static void *run(void *argument)
 {
     struct running *r = argument;
-    bool is_last;
 
     if (call(&r->transfer) != 0) {
         snprintf(r->error, sizeof r->error, "%s", virGetLastErrorMessage());
         r->result =
             virConnectIsAlive(r->transfer.connection) == 1 ? TRANSFER_FAILED : TRANSFER_UNKNOWN;
     }
-    pthread_mutex_lock(&lock);
-    r->has_ended = true;
-    is_last = r->is_given_up;
-    pthread_cond_broadcast(&ended);
-    pthread_mutex_unlock(&lock);
-    if (is_last)
-        running_free(r);
+    announce(&r->has_ended);
+    running_release(r);
     return NULL;
 }
 
-static void *run_abort(void *domain)
+/* Wait for `ms`, and return whether the transfer goes on and is still waited for. */
+static bool goes_on(const struct running *r, uint32_t ms)
 {
-    virDomainAbortJob(domain);
-    virDomainFree(domain);
+    uint64_t until_ms = clock_boot_ms() + ms;
+    bool result;
+
+    pthread_mutex_lock(&lock);
+    while (!r->has_ended && !r->is_given_up && thread_wait(&ended, &lock, until_ms))
+        continue;
+    result = !r->has_ended && !r->is_given_up;
+    pthread_mutex_unlock(&lock);
+    return result;
+}
+
+/* libvirt refuses an abort until the job has begun. It accepts one that is too late, when a
+ * migration has paused the guest for its last step. And the job of an aborted migration lasts for
+ * as long as the other node hangs. So a guest that runs after the abort is the proof of success. */
+static void *run_abort(void *argument)
+{
+    struct running *r = argument;
+    virDomainPtr domain = r->transfer.domain;
+    int state;
+
+    while (virDomainAbortJob(domain) != 0 && goes_on(r, STEP_MS))
+        continue;
+    if (goes_on(r, SETTLE_MS) && virDomainGetState(domain, &state, NULL, 0) == 0 &&
+        state == VIR_DOMAIN_RUNNING)
+        announce(&r->is_aborted);
+    running_release(r);
     return NULL;
 }
 
-/* Wait, with the lock taken, and return whether the transfer has ended. */
-static bool wait_for(const struct running *r, uint32_t limit_ms)
+static const char *interruption(const struct transfer *t)
+{
+    return t->interruption != NULL ? t->interruption(t->data) : NULL;
+}
+
+/* Wait, with the lock taken, until the transfer has ended or is aborted. Returns NULL then, and
+ * otherwise why the wait is over. */
+static const char *wait_for(const struct running *r, uint64_t until_ms, bool may_interrupt)
 {
     static const char *const doing[] = {
         [TRANSFER_BOOT] = "start",      [TRANSFER_CREATE] = "start",
         [TRANSFER_RESTORE] = "restore", [TRANSFER_SAVE] = "save",
         [TRANSFER_MIGRATE] = "migrate", [TRANSFER_AWAIT] = "finish its present job with",
     };
-    uint64_t until_ms = clock_boot_ms() + limit_ms;
+    uint64_t progress_ms = 0;
 
-    for (uint64_t now_ms; !r->has_ended && (now_ms = clock_boot_ms()) < until_ms;) {
-        driver_progress(PROGRESS_MS, "libvirt to %s the guest", doing[r->transfer.kind]);
-        thread_wait(&ended, &lock,
-                    now_ms + PROGRESS_MS < until_ms ? now_ms + PROGRESS_MS : until_ms);
+    while (!r->has_ended && !r->is_aborted) {
+        const char *why = may_interrupt ? interruption(&r->transfer) : NULL;
+        uint64_t now_ms = clock_boot_ms();
+
+        if (why != NULL || now_ms >= until_ms)
+            return why != NULL ? why : "libvirt has not finished within TransferTimeout";
+        if (now_ms >= progress_ms) {
+            driver_progress(PROGRESS_MS, "libvirt to %s the guest", doing[r->transfer.kind]);
+            progress_ms = now_ms + PROGRESS_MS;
+        }
+        thread_wait(&ended, &lock, now_ms + STEP_MS < until_ms ? now_ms + STEP_MS : until_ms);
     }
-    return r->has_ended;
+    return NULL;
 }
 
 enum transfer_result transfer_run(const struct transfer *t, char error[CONNECTION_ERROR_BYTES])
 {
     struct running *r = running_new(t);
+    uint64_t until_ms = clock_boot_ms() + t->limit_ms;
     enum transfer_result result = TRANSFER_UNKNOWN;
-    bool in_time, has_ended;
+    const char *why;
 
     thread_start(run, r);
     pthread_mutex_lock(&lock);
-    has_ended = in_time = wait_for(r, t->limit_ms);
-    if (!in_time && (t->kind == TRANSFER_SAVE || t->kind == TRANSFER_MIGRATE)) {
-        virDomainRef(t->domain);
-        thread_start(run_abort, t->domain);
-        has_ended = wait_for(r, ABORT_MS);
+    why = wait_for(r, until_ms, true);
+    if (why != NULL &&
+        (t->kind == TRANSFER_SAVE || t->kind == TRANSFER_MIGRATE || interruption(t) != NULL)) {
+        uint64_t abort_ms = clock_boot_ms() + ABORT_MS;
+
+        r->users++;
+        thread_start(run_abort, r);
+        /* A migration that is past its point of no return still gets its whole time. */
+        wait_for(r, t->kind != TRANSFER_SAVE && until_ms > abort_ms ? until_ms : abort_ms, false);
     }
-    r->is_given_up = !has_ended;
+    r->is_given_up = true;
+    if (r->has_ended || r->is_aborted)
+        result = r->has_ended ? r->result : TRANSFER_FAILED;
+    snprintf(error, CONNECTION_ERROR_BYTES, "%s", why != NULL ? why : r->has_ended ? r->error : "");
     pthread_mutex_unlock(&lock);
-    snprintf(error, CONNECTION_ERROR_BYTES, "%s",
-             in_time ? r->error : "libvirt has not finished within TransferTimeout");
-    if (has_ended) {
-        result = r->result;
-        running_free(r);
-    }
+    running_release(r);
     driver_progress(CONNECTION_CALL_MS, "libvirt");
     return result;
 }

@@ -22,11 +22,15 @@ struct transfer {
     virDomainPtr domain;
     const char *text, *data_uri;
     uint32_t limit_ms; /* Then a save or migration is aborted, and any other transfer given up. */
+    /* Is asked ten times a second. Returns NULL, or why the save or migration that runs or is
+     * awaited must be aborted now. May be NULL. */
+    const char *(*interruption)(const void *data);
+    const void *data;
 };
 
 enum transfer_result {
     TRANSFER_DONE,
-    TRANSFER_FAILED,  /* libvirtd has answered with an error. */
+    TRANSFER_FAILED,  /* libvirtd has answered with an error, or has confirmed an abort. */
     TRANSFER_UNKNOWN, /* libvirtd has not answered, and may still carry the transfer out. */
 };
 

@@ -1,0 +1,277 @@
+#include "resources/types/vm/resumption.h"
+
+#include <errno.h>
+#include <inttypes.h>
+#include <stdlib.h>
+#include <sys/stat.h>
+
+#include "base/error.h"
+
+/* ------------------------------------------------------- the note in a `ran` */
+
+enum note_line { NOTE_ID, NOTE_GROUP, NOTE_RESOURCE, NOTE_LOSS };
+
+const char *resumption_note(const struct guest *g, const char *loss)
+{
+    struct driver *d = g->driver;
+
+    return arena_printf(&d->call, "%" PRIu64 "\n%s\n%s\n%s", d->id, d->group, d->resource,
+                        loss != NULL ? loss : "");
+}
+
+static const char *note_line(const struct state *s, const char *note, enum note_line line)
+{
+    for (unsigned i = 0; i < line && strchr(note, '\n') != NULL; i++)
+        note = strchr(note, '\n') + 1;
+    return arena_strndup(s->arena, note, strcspn(note, "\n"));
+}
+
+/* Return whether this resource has made the `ran` among `files`. Another cluster may use the same
+ * folder and the same id, so one of the two names must match as well. */
+static bool is_own(const struct driver *d, const struct state *s, const struct state_files *files)
+{
+    const char *note = state_note(s, files->newest[STATE_RAN].path);
+
+    return strtoull(note_line(s, note, NOTE_ID), NULL, 10) == d->id &&
+           (strcmp(note_line(s, note, NOTE_GROUP), d->group) == 0 ||
+            strcmp(note_line(s, note, NOTE_RESOURCE), d->resource) == 0);
+}
+
+/* -------------------------------------------------------------------- finding */
+
+static const struct state_file *resumable(const struct state_files *files)
+{
+    if (files->newest[STATE_SAVED].path != NULL)
+        return &files->newest[STATE_SAVED];
+    return files->newest[STATE_MOVED].path != NULL ? &files->newest[STATE_MOVED] : NULL;
+}
+
+/* Get why a guest with these files cannot be resumed although it was to be; NULL: it was not. */
+static const char *loss_in(const struct state *s, const struct state_files *files, uint64_t ran)
+{
+    const struct state_file *of = files->newest;
+    const char *note = state_note(s, of[STATE_STOPPING].path);
+
+    if (of[STATE_STOPPING].token >= ran && note[0] != '\0')
+        return note;
+    if (of[STATE_MOVED].path != NULL && of[STATE_MOVED].token >= ran)
+        return "the copy that its live migration made is gone";
+    if (of[STATE_MOVING].path != NULL && of[STATE_MOVING].token >= ran)
+        return "its live migration was cut short";
+    if ((of[STATE_STOPPING].path != NULL && of[STATE_STOPPING].token >= ran) ||
+        (of[STATE_SAVING].path != NULL && of[STATE_SAVING].token >= ran))
+        return "it was ended before its state was saved or migrated";
+    if (of[STATE_ASIDE].path != NULL && of[STATE_ASIDE].token >= ran)
+        return "its state was set aside when Domain named another guest";
+    return NULL;
+}
+
+static bool is_same_folder(const char *a, const char *b)
+{
+    struct stat x, y;
+
+    return strcmp(a, b) == 0 ||
+           (stat(a, &x) == 0 && stat(b, &y) == 0 && x.st_dev == y.st_dev && x.st_ino == y.st_ino);
+}
+
+/* What resumption_find() knows while it reads. */
+struct search {
+    struct state_files files[RESUMPTION_FOLDERS_MAX]; /* For each of resumption.folders. */
+    uint64_t ran;                                     /* The highest token of a `ran`; 0: none. */
+    const char *former;                               /* A former StatePath; NULL: none. */
+    const char *unread;                               /* Why one cannot be read; NULL: all can. */
+    bool is_new; /* The guest has not run or stopped with the present StatePath. */
+};
+
+static bool read_folder(struct resumption *r, struct search *search, const struct state *s)
+{
+    struct state_files *files = &search->files[r->folder_count];
+
+    driver_progress(CONNECTION_CALL_MS, "the folder %s", s->folder);
+    if (!state_read(s, files))
+        return false;
+    if (files->newest[STATE_RAN].token > search->ran)
+        search->ran = files->newest[STATE_RAN].token;
+    r->folders[r->folder_count++] = *s;
+    return true;
+}
+
+static void read_former_folders(struct resumption *r, struct search *search, struct state present)
+{
+    const struct value *paths = r->guest->driver->state_paths;
+
+    search->is_new = true;
+    for (unsigned i = 0; paths != NULL && i < paths->len && i < RESUMPTION_FOLDERS_MAX - 1; i++) {
+        struct state s = present;
+
+        s.folder = paths->items[i].str;
+        driver_progress(CONNECTION_CALL_MS, "the folder %s", s.folder);
+        if (is_same_folder(s.folder, present.folder)) {
+            search->is_new = false;
+        } else if (s.folder[0] == '/') {
+            search->former = s.folder;
+            if (!read_folder(r, search, &s))
+                search->unread = arena_printf(s.arena, "cannot read its former StatePath %s: %s",
+                                              s.folder, strerror(errno));
+        }
+    }
+}
+
+/* Take what the folder at `position` says. Rule 3 of state.h holds across the folders. */
+static enum driver_outcome consider(struct resumption *r, const struct search *search,
+                                    unsigned position)
+{
+    const struct state *s = &r->folders[position];
+    const struct state_files *files = &search->files[position];
+    const struct state_file *ran = &files->newest[STATE_RAN], *state = resumable(files);
+    const char *noted = note_line(s, state_note(s, ran->path), NOTE_LOSS);
+
+    if (files->later != NULL)
+        return driver_fail(ERROR_INVALID_STATE,
+                           "%s is from a later owner, another group or cluster, or from before a "
+                           "restore; if the guest runs nowhere, remove its files there, or keep "
+                           "its state as docs/types/vm.md says",
+                           files->later);
+    if (r->source == NULL && state != NULL && state->token >= search->ran) {
+        r->source = s;
+        r->files = *files;
+    }
+    if (r->loss == NULL)
+        r->loss = loss_in(s, files, search->ran);
+    if (ran->token == search->ran && is_own(r->guest->driver, s, files)) {
+        r->is_known = true;
+        if (ran->token == s->token && noted[0] != '\0')
+            r->noted_loss = noted;
+    }
+    return DRIVER_DONE;
+}
+
+/* Judge what was found after a change of StatePath. */
+static enum driver_outcome judge_change(struct resumption *r, const struct search *search,
+                                        const struct state *present)
+{
+    bool is_in_present = r->source != NULL && r->source->folder == present->folder;
+
+    /* A token lasts for many starts on one node, so it cannot tell which of the two came later. */
+    for (unsigned i = 0; search->is_new && is_in_present && &r->folders[i] != r->source; i++)
+        if (search->files[i].newest[STATE_RAN].token >= resumable(&r->files)->token)
+            return driver_say(DRIVER_NOWHERE, ERROR_INVALID_STATE,
+                              "%s may be older than the guest's last run with StatePath %s; remove "
+                              "it to boot anew, or, if it is the last state, remove %s",
+                              resumable(&r->files)->path, r->folders[i].folder,
+                              search->files[i].newest[STATE_RAN].path);
+    if (r->source != NULL || r->loss != NULL)
+        return DRIVER_DONE;
+    if (!search->is_new && r->is_known &&
+        search->files[r->folder_count - 1].newest[STATE_RAN].token == search->ran)
+        return DRIVER_DONE; /* The guest's last stop has used the present folder. */
+    /* If StatePath was changed while the guest ran, this may be a failover away from dead storage,
+     * which must not wait for an operator. */
+    if (search->unread != NULL && search->is_new && search->ran == 0)
+        return driver_say(DRIVER_NOT_HERE, ERROR_NOT_FOUND,
+                          "%s; the guest may have a saved state there: mount the folder, or make "
+                          "it empty to boot anew",
+                          search->unread);
+    if (search->unread != NULL)
+        r->loss = search->unread;
+    else if (search->ran == 0)
+        r->loss = arena_printf(present->arena, "its former StatePath %s has none of its files",
+                               search->former);
+    return DRIVER_DONE;
+}
+
+enum driver_outcome resumption_find(struct guest *g, struct resumption *ret)
+{
+    const struct state present = guest_state_folder(g, g->driver->properties);
+    enum driver_outcome outcome = DRIVER_DONE;
+    struct search search = {0};
+
+    *ret = (struct resumption){.guest = g};
+    if (present.folder[0] != '\0' && present.folder[0] != '/')
+        return driver_say(DRIVER_NOWHERE, ERROR_CLUSTER_RESOURCE_CONFIGURATION_ERROR,
+                          "StatePath must be an absolute path, not %s", present.folder);
+    read_former_folders(ret, &search, present);
+    if (present.folder[0] != '\0' && !read_folder(ret, &search, &present))
+        return driver_say(DRIVER_NOT_HERE, error_from_errno(errno),
+                          "cannot read StatePath %s: %s; the guest may have a saved state there: "
+                          "mount or make the folder",
+                          present.folder, strerror(errno));
+    for (unsigned i = 0; outcome == DRIVER_DONE && i < ret->folder_count; i++)
+        outcome = consider(ret, &search, i);
+    if (outcome == DRIVER_DONE && search.former != NULL)
+        outcome = judge_change(ret, &search, &present);
+    return outcome;
+}
+
+/* ------------------------------------------------------------------ using up */
+
+static enum driver_outcome fail_to_note(const struct state *s)
+{
+    return driver_say(DRIVER_NOT_HERE, error_from_errno(errno),
+                      "cannot note in StatePath %s that the guest runs: %s; make it writable",
+                      s->folder, strerror(errno));
+}
+
+/* Set aside what the guest of `s` has left, if this resource ran it last. */
+static bool set_guest_aside(const struct driver *d, struct state s, const char **loss)
+{
+    const struct state_file *state;
+    struct state_files files;
+
+    if (!state_read(&s, &files))
+        return false;
+    if (!is_own(d, &s, &files))
+        return true;
+    state = resumable(&files);
+    if (state != NULL || loss_in(&s, &files, 0) != NULL)
+        *loss = arena_printf(s.arena, "Domain no longer names guest %s, which was to be resumed",
+                             s.guest);
+    if (state != NULL) {
+        s.token = state->token;
+        if (!state_commit(&s, state->path, state_path(&s, STATE_ASIDE, 0)))
+            return false;
+    }
+    if (files.newest[STATE_SAVED].path != NULL)
+        *loss = arena_printf(s.arena, "%s; its state is set aside as %s", *loss,
+                             state_path(&s, STATE_ASIDE, 0));
+    return state_set_note(files.newest[STATE_RAN].path, "");
+}
+
+enum driver_outcome resumption_set_aside(const struct resumption *r, const char **ret_loss)
+{
+    const char *loss = NULL;
+
+    for (unsigned i = 0; !r->is_known && i < r->folder_count; i++) {
+        struct state s = r->folders[i];
+        const struct state_guest *other;
+
+        driver_progress(CONNECTION_CALL_MS, "the folder %s", s.folder);
+        if (!state_other_guests(&s, &other))
+            return fail_to_note(&s);
+        for (; other != NULL; other = other->next) {
+            s.guest = other->name;
+            if (!set_guest_aside(r->guest->driver, s, &loss))
+                return fail_to_note(&s);
+        }
+    }
+    *ret_loss = loss;
+    return DRIVER_DONE;
+}
+
+/* The present folder comes first: if it cannot be written, a state in a former one is kept. */
+enum driver_outcome resumption_use_up(const struct resumption *r, const char *loss)
+{
+    const char *present = driver_text(r->guest->driver, "StatePath");
+
+    for (unsigned i = r->folder_count; i-- > 0;) {
+        const struct state *s = &r->folders[i];
+
+        driver_progress(CONNECTION_CALL_MS, "the folder %s", s->folder);
+        if (state_use_up(s, resumption_note(r->guest, loss)) && state_forget_stop(s))
+            continue;
+        if (s == r->source || strcmp(s->folder, present) == 0)
+            return fail_to_note(s);
+        driver_log("cannot tidy up the former StatePath %s: %s", s->folder, strerror(errno));
+    }
+    return DRIVER_DONE;
+}
