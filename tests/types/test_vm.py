@@ -332,6 +332,25 @@ def test_a_guest_comes_back_when_another_one_of_its_group_cannot_migrate(nodes, 
     assert other.boots() == 1
 
 
+def test_a_stop_that_interrupts_a_resumption_saves_the_guest_again(vm):
+    vm.online()
+    vm.offline("save")
+    ran = vm.file("*.ran")
+    with libvirt_waits(vm.n1, "started") as arrives:
+        vm.call("online")
+        arrives()
+        ran.unlink()
+        os.mkfifo(ran)  # The driver hangs when it opens this file to use up the state.
+    wait_for(lambda: "resuming" in vm.states(), "the guest is restored")
+    vm.n1.sh(f"kill -STOP {vm.drivers()[0]}")
+    ran.unlink()
+    vm.file("*.saved").unlink()  # As if the driver had come that far.
+    vm.n1.holdfast("group", "cancel", vm.group)
+    vm.wait("Offline")
+    vm.online()
+    assert vm.boots() == 1 and vm.states() == []
+
+
 # ------------------------------------------------------------------ what is found
 
 def test_a_running_guest_is_taken_over_and_needs_no_libvirtd_to_live_or_to_end(vm):

@@ -58,6 +58,9 @@ void guest_activate_disks(const struct guest *g);
 /* start.c: online() and clean_up() of resources/driver/driver.h. */
 enum driver_outcome guest_start(struct guest *g);
 void guest_undo_start(struct guest *g);
+/* Complete a start that a stop has interrupted, if only the paused guest still has its memory.
+ * Returns whether the guest runs. */
+bool guest_complete_resumption(struct guest *g);
 /* stop.c: offline(). */
 enum driver_outcome guest_stop(struct guest *g);
 

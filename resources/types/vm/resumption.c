@@ -49,20 +49,25 @@ static const struct state_file *resumable(const struct state_files *files)
 /* Get why a guest with these files cannot be resumed although it was to be; NULL: it was not. */
 static const char *loss_in(const struct state *s, const struct state_files *files, uint64_t ran)
 {
+    static const struct {
+        enum state_kind kind;
+        const char *loss;
+    } signs[] = {
+        {STATE_MOVED, "the copy that its live migration made is gone"},
+        {STATE_MOVING, "its live migration was cut short"},
+        {STATE_STOPPING, "it was ended before its state was saved or migrated"},
+        {STATE_SAVING, "its save was cut short"},
+        {STATE_RESUMING, "it was ended while it was being resumed"},
+        {STATE_ASIDE, "its state was set aside when Domain named another guest"},
+    };
     const struct state_file *of = files->newest;
     const char *note = state_note(s, of[STATE_STOPPING].path);
 
     if (of[STATE_STOPPING].token >= ran && note[0] != '\0')
         return note;
-    if (of[STATE_MOVED].path != NULL && of[STATE_MOVED].token >= ran)
-        return "the copy that its live migration made is gone";
-    if (of[STATE_MOVING].path != NULL && of[STATE_MOVING].token >= ran)
-        return "its live migration was cut short";
-    if ((of[STATE_STOPPING].path != NULL && of[STATE_STOPPING].token >= ran) ||
-        (of[STATE_SAVING].path != NULL && of[STATE_SAVING].token >= ran))
-        return "it was ended before its state was saved or migrated";
-    if (of[STATE_ASIDE].path != NULL && of[STATE_ASIDE].token >= ran)
-        return "its state was set aside when Domain named another guest";
+    for (size_t i = 0; i < sizeof signs / sizeof signs[0]; i++)
+        if (of[signs[i].kind].path != NULL && of[signs[i].kind].token >= ran)
+            return signs[i].loss;
     return NULL;
 }
 
@@ -136,6 +141,7 @@ static enum driver_outcome consider(struct resumption *r, const struct search *s
         r->source = s;
         r->files = *files;
     }
+    r->is_under_way |= files->newest[STATE_RESUMING].token == s->token;
     if (r->loss == NULL)
         r->loss = loss_in(s, files, search->ran);
     if (ran->token == search->ran && is_own(r->guest->driver, s, files)) {
@@ -267,11 +273,23 @@ enum driver_outcome resumption_use_up(const struct resumption *r, const char *lo
         const struct state *s = &r->folders[i];
 
         driver_progress(CONNECTION_CALL_MS, "the folder %s", s->folder);
-        if (state_use_up(s, resumption_note(r->guest, loss)) && state_forget_stop(s))
+        if (state_use_up(s, resumption_note(r->guest, loss)) && state_unmark(s, STATE_STOPPING))
             continue;
         if (s == r->source || strcmp(s->folder, present) == 0)
             return fail_to_note(s);
         driver_log("cannot tidy up the former StatePath %s: %s", s->folder, strerror(errno));
     }
     return DRIVER_DONE;
+}
+
+void resumption_begin(const struct resumption *r)
+{
+    if (r->source != NULL)
+        state_mark(r->source, STATE_RESUMING); /* If this fails, so will resumption_use_up(). */
+}
+
+void resumption_end(const struct resumption *r)
+{
+    for (unsigned i = 0; i < r->folder_count; i++)
+        state_unmark(&r->folders[i], STATE_RESUMING);
 }

@@ -21,6 +21,7 @@ struct resumption {
     /* Why the guest's memory is lost unless `source` brings it back; NULL: none was to be kept. */
     const char *loss;
     const char *noted_loss; /* What resumption_use_up() was last told in this stay on the node. */
+    bool is_under_way;      /* This owner has made a `resuming`. */
     bool is_known;          /* This resource is the last one that has run the guest. */
 };
 
@@ -32,6 +33,10 @@ enum driver_outcome resumption_set_aside(const struct resumption *r, const char 
 /* Note in all folders that the guest runs. `loss` is what the start reports, or NULL; a driver that
  * repeats the call finds it as `noted_loss`. */
 enum driver_outcome resumption_use_up(const struct resumption *r, const char *loss);
+/* Mark the time in which only the held guest has its memory: from before resumption_use_up() until
+ * the guest runs. If the guest is killed meanwhile, the next start tells of the loss. */
+void resumption_begin(const struct resumption *r);
+void resumption_end(const struct resumption *r);
 /* Get the note for a `ran` of this resource; `loss` may be NULL. */
 const char *resumption_note(const struct guest *g, const char *loss);
 

@@ -175,6 +175,8 @@ static const char *loss_of(const struct start *s)
 
     if (s->is_taken_over || from->files.newest[STATE_SAVED].path != NULL || is_migrated_copy(s))
         return NULL;
+    if (s->is_repeated && from->is_under_way)
+        return from->noted_loss;
     if (from->loss != NULL)
         return arena_printf(&s->guest->driver->call,
                             "the guest has booted anew, and its memory is lost: %s", from->loss);
@@ -190,6 +192,8 @@ static enum driver_outcome release(struct start *s)
     char error[CONNECTION_ERROR_BYTES];
     int state;
 
+    if (outcome == DRIVER_DONE && loss == NULL)
+        resumption_begin(&s->from);
     if (aside != NULL)
         loss = arena_printf(&g->driver->call, "%s; %s", loss != NULL ? loss : s->how, aside);
     if (outcome == DRIVER_DONE)
@@ -206,6 +210,7 @@ static enum driver_outcome release(struct start *s)
     if (state == VIR_DOMAIN_NOSTATE ||
         (state == VIR_DOMAIN_PAUSED && virDomainResume(g->domain) != 0))
         return fail_in_libvirt("resume");
+    resumption_end(&s->from);
     claim(g);
     if (loss != NULL)
         return driver_deviate(ERROR_RESOURCE_FAILED, "%s", loss);
@@ -261,6 +266,15 @@ enum driver_outcome guest_start(struct guest *g)
     /* The guest was refused and runs on here, so no other node may start it. */
     qemu_close(&q);
     return DRIVER_NOWHERE;
+}
+
+bool guest_complete_resumption(struct guest *g)
+{
+    struct resumption from;
+
+    return g->qemu.fd >= 0 && holds_lease_end_ms(g->driver->holds) == 0 &&
+           resumption_find(g, &from) == DRIVER_DONE && from.is_under_way &&
+           guest_start(g) == DRIVER_DONE;
 }
 
 /* ------------------------------------------------------------------ clean-up */

@@ -12,9 +12,9 @@
 enum { NOTE_BYTES_MAX = 4096 };
 
 static const char *const kind_names[STATE_KINDS] = {
-    [STATE_RAN] = "ran",     [STATE_STOPPING] = "stopping", [STATE_SAVING] = "saving",
-    [STATE_SAVED] = "saved", [STATE_ASIDE] = "aside",       [STATE_MOVING] = "moving",
-    [STATE_MOVED] = "moved",
+    [STATE_RAN] = "ran",       [STATE_STOPPING] = "stopping", [STATE_RESUMING] = "resuming",
+    [STATE_SAVING] = "saving", [STATE_SAVED] = "saved",       [STATE_ASIDE] = "aside",
+    [STATE_MOVING] = "moving", [STATE_MOVED] = "moved",
 };
 
 struct entry {
@@ -169,7 +169,8 @@ bool state_use_up(const struct state *s, const char *note)
     state_set_note(ran, note);
     for (const struct entry *e = entries; e != NULL; e = e->next) {
         bool stays =
-            e->file.token == s->token && (e->kind == STATE_RAN || e->kind == STATE_STOPPING);
+            e->file.token == s->token &&
+            (e->kind == STATE_RAN || e->kind == STATE_STOPPING || e->kind == STATE_RESUMING);
 
         if (!stays && !remove_file(e->file.path))
             return false;
@@ -177,14 +178,14 @@ bool state_use_up(const struct state *s, const char *note)
     return sync_path(s->folder);
 }
 
-bool state_begin_stop(const struct state *s)
+bool state_mark(const struct state *s, enum state_kind kind)
 {
-    return mark(state_path(s, STATE_STOPPING, 0)) && sync_path(s->folder);
+    return mark(state_path(s, kind, 0)) && sync_path(s->folder);
 }
 
-bool state_forget_stop(const struct state *s)
+bool state_unmark(const struct state *s, enum state_kind kind)
 {
-    return remove_file(state_path(s, STATE_STOPPING, 0));
+    return remove_file(state_path(s, kind, 0));
 }
 
 const char *state_path(const struct state *s, enum state_kind kind, uint64_t ticket)

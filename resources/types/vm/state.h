@@ -4,6 +4,7 @@
  *   ran             the guest may have run under this token; its note: resumption.c
  *   stopping        the guest is to keep its memory through a stop that has begun; if it has not,
  *                   the note may say why
+ *   resuming        a start has the guest's memory, and is using up the files that it came from
  *   saving          a state that libvirt is writing; never resumed
  *   saved           a complete state
  *   moving-TICKET   a live migration has begun; the note is the URI of its target
@@ -30,6 +31,7 @@ enum { STATE_SYNC_MS = 120000 }; /* Time for state_commit(). */
 enum state_kind {
     STATE_RAN,
     STATE_STOPPING,
+    STATE_RESUMING,
     STATE_SAVING,
     STATE_SAVED,
     STATE_ASIDE,
@@ -63,12 +65,12 @@ struct state_guest {
 bool state_read(const struct state *s, struct state_files *ret);
 /* List the other guests that have a `ran` in the folder. */
 bool state_other_guests(const struct state *s, const struct state_guest **ret);
-/* Carry out rule 2, but keep this owner's `stopping`. The `ran` gets `note` if the disk has room.
- * Fails with ESTALE if there is a file of a later owner. */
+/* Carry out rule 2, but keep this owner's `stopping` and `resuming`. The `ran` gets `note` if the
+ * disk has room. Fails with ESTALE if there is a file of a later owner. */
 bool state_use_up(const struct state *s, const char *note);
-/* Make this owner's `stopping`, durably, or remove it. */
-bool state_begin_stop(const struct state *s);
-bool state_forget_stop(const struct state *s);
+/* Make this owner's `stopping` or `resuming`, durably, or remove it. */
+bool state_mark(const struct state *s, enum state_kind kind);
+bool state_unmark(const struct state *s, enum state_kind kind);
 
 /* Get the path of this owner's file of a kind. `ticket` is 0 for kinds that have none. */
 const char *state_path(const struct state *s, enum state_kind kind, uint64_t ticket);

@@ -266,7 +266,7 @@ static enum driver_outcome save(struct stop *s)
         if (commit(&s->state, saving, saved) != DRIVER_DONE)
             return DRIVER_FAILED;
     }
-    state_forget_stop(&s->state);
+    state_unmark(&s->state, STATE_STOPPING);
     return done(s, words(s, "saved to %s", saved));
 }
 
@@ -279,8 +279,7 @@ static const char *destination_uri(const struct guest *g, const char *property)
                         &d->call);
 }
 
-/* Returns whether libvirt says that the guest has arrived. */
-static bool send_guest(struct stop *s, char error[CONNECTION_ERROR_BYTES])
+static enum transfer_result send_guest(struct stop *s, char error[CONNECTION_ERROR_BYTES])
 {
     struct guest *g = s->guest;
     /* The ticket tells this copy from one that an earlier attempt has left on the other node. */
@@ -294,7 +293,7 @@ static bool send_guest(struct stop *s, char error[CONNECTION_ERROR_BYTES])
     enum transfer_result result = TRANSFER_FAILED;
 
     if (!prepare(s, &t, error))
-        return false;
+        return TRANSFER_FAILED;
     if (!state_set_note(state_path(&s->state, STATE_MOVING, ticket), t.text))
         snprintf(error, CONNECTION_ERROR_BYTES, "%s: %s", s->state.folder, strerror(errno));
     else if (!guest_set_ticket(g, ticket))
@@ -303,7 +302,7 @@ static bool send_guest(struct stop *s, char error[CONNECTION_ERROR_BYTES])
         result = transfer_run(&t, error);
     if (result != TRANSFER_FAILED)
         qemu_has_ended(&g->qemu, EXIT_MS);
-    return result == TRANSFER_DONE;
+    return result;
 }
 
 /* Ask libvirt whether the process has ended because of a migration. After a failed one the guest
@@ -318,11 +317,14 @@ static bool has_left(struct guest *g)
             reason == VIR_DOMAIN_SHUTOFF_MIGRATED);
 }
 
-static enum driver_outcome stay_unmigrated(struct stop *s, const char *error)
+static enum driver_outcome stay_unmigrated(struct stop *s, enum transfer_result result,
+                                           const char *error)
 {
     const struct driver *d = s->guest->driver;
 
-    state_abandon(&s->state);
+    /* If libvirt may yet complete the migration, the file tells the next start of the loss. */
+    if (result == TRANSFER_FAILED)
+        state_abandon(&s->state);
     if (driver_stop_is_withdrawn())
         return stays(s, ERROR_CANCELLED,
                      words(s, "the live migration to %s was aborted", d->destination),
@@ -336,14 +338,15 @@ static enum driver_outcome migrate(struct stop *s)
 {
     struct guest *g = s->guest;
     char error[CONNECTION_ERROR_BYTES];
-    bool sent = send_guest(s, error);
+    enum transfer_result result = send_guest(s, error);
+    bool sent = result == TRANSFER_DONE;
     struct state_files files = {0};
     const struct state_file *moving = &files.newest[STATE_MOVING];
 
     if (sent)
         qemu_turn_off(&g->qemu);
     if (!sent && !qemu_has_ended(&g->qemu, 0))
-        return stay_unmigrated(s, error);
+        return stay_unmigrated(s, result, error);
     state_read(&s->state, &files);
     if (files.newest[STATE_MOVED].path == NULL) { /* Otherwise a former driver has done all. */
         if (moving->path == NULL && !sent)        /* A former driver may have saved it instead. */
@@ -357,7 +360,7 @@ static enum driver_outcome migrate(struct stop *s)
             DRIVER_DONE)
             return DRIVER_FAILED;
     }
-    state_forget_stop(&s->state);
+    state_unmark(&s->state, STATE_STOPPING);
     return done(s, words(s, "migrated live to %s", g->driver->destination));
 }
 
@@ -381,7 +384,7 @@ static bool open_folder(struct stop *s)
         return false;
     s->state = guest_state_folder(s->guest, s->guest->driver->newest);
     driver_progress(CONNECTION_CALL_MS, "the folder %s", s->state.folder);
-    state_begin_stop(&s->state);
+    state_mark(&s->state, STATE_STOPPING);
     return true;
 }
 
@@ -522,7 +525,7 @@ enum driver_outcome guest_stop(struct guest *g)
 
     if (!holds_find(d->holds, HOLD_PROCESS, NULL))
         return DRIVER_DONE; /* The clean-up ends what libvirtd may still be starting. */
-    if (holds_find(d->holds, HOLD_UNDO, NULL)) {
+    if (holds_find(d->holds, HOLD_UNDO, NULL) && !guest_complete_resumption(g)) {
         turn_off(&s);
         return driver_say(DRIVER_DONE, 0, "ended before it had run");
     }
@@ -536,6 +539,6 @@ enum driver_outcome guest_stop(struct guest *g)
     if (outcome != DRIVER_STAYS_ONLINE)
         return outcome;
     if (s.state.folder[0] != '\0')
-        state_forget_stop(&s.state);
+        state_unmark(&s.state, STATE_STOPPING);
     return driver_say(DRIVER_STAYS_ONLINE, s.code, "%s; %s", s.why, s.remedy);
 }
