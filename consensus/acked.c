@@ -14,7 +14,9 @@
 
 #include "base/aside.h"
 #include "base/error.h"
+#include "base/log.h"
 #include "base/memory.h"
+#include "consensus/segments.h"
 
 static const char magic[8] = {'H', 'F', 'A', 'C', 'K', 'E', 'D', '1'};
 
@@ -149,6 +151,44 @@ void acked_close(struct acked *a)
     pthread_mutex_destroy(&a->lock);
     close(a->fd);
     free(a);
+}
+
+/* Write a new file, and put it in the place of `path` and of the descriptor. */
+static bool replace_file(struct acked *a, const char *tmp, const char *path)
+{
+    int fd = open(tmp, O_RDWR | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
+
+    if (fd < 0)
+        return false;
+    pthread_mutex_lock(&a->lock);
+    struct acked_page page = {.index = atomic_load(&a->index), .cut = a->cut, .open = a->written};
+    memcpy(page.magic, magic, sizeof magic);
+    bool good = posix_fallocate(fd, 0, PAGE_BYTES) == 0 &&
+                pwrite(fd, &page, sizeof page, 0) == sizeof page && fsync(fd) == 0 &&
+                rename(tmp, path) == 0 && dup3(fd, a->fd, O_CLOEXEC) >= 0;
+    pthread_mutex_unlock(&a->lock);
+    close(fd);
+    if (!good)
+        unlink(tmp);
+    return good;
+}
+
+void acked_restore(struct acked *a, const char *dir)
+{
+    char *path = xasprintf("%s/acknowledged", dir), *tmp = xasprintf("%s/tmp-acknowledged", dir);
+    struct stat held, named;
+    bool vanished = stat(path, &named) == 0
+                        ? fstat(a->fd, &held) == 0 && held.st_ino != named.st_ino
+                        : errno == ENOENT;
+
+    if (vanished && replace_file(a, tmp, path)) {
+        segments_sync(dir);
+        log_warn("raft",
+                 "%s has vanished: wrote it again. Do not delete the files of a running node",
+                 path);
+    }
+    free(tmp);
+    free(path);
 }
 
 uint64_t acked_index(const struct acked *a)

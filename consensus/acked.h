@@ -32,6 +32,10 @@ struct acked;
 uint32_t acked_open(const char *dir, struct acked **ret);
 void acked_close(struct acked *a); /* NULL is fine. */
 
+/* Write `dir`/acknowledged again if it has vanished, and log that. A failure is left to the next
+ * call. Blocks; any thread, one at a time. */
+void acked_restore(struct acked *a, const char *dir);
+
 uint64_t acked_index(const struct acked *a);
 void acked_raise(struct acked *a, uint64_t index); /* No effect if not higher. */
 /* Lower the mark, and wait until the disk has it; no effect if `index` is not lower. Returns 0 or

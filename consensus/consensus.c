@@ -269,6 +269,7 @@ static uint32_t open_raft(struct consensus *c, const struct consensus_config *co
     rv = raft_start(&c->raft);
     if (rv != 0)
         goto failed;
+    guard_keep_files(c->guard, c->loop, ROOM_SEGMENT_BYTES);
     room_spare_keep(config->dir);
     return 0;
 

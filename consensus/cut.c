@@ -18,12 +18,17 @@ static void go(struct cut_call *call)
     call->go(call, false);
 }
 
-static bool may_go(const struct cut *c, const struct cut_call *call)
+static bool has_turn(const struct cut *c, const struct cut_call *call)
 {
     bool writes = call->bytes > 0;
 
-    return c->index == 0 && (!call->cuts || c->taking == 0) &&
+    return !c->paused && c->index == 0 && (!call->cuts || c->taking == 0) &&
            (!writes || c->writing < CUT_WRITING_BYTES) && (!c->unclosed || !(writes || call->cuts));
+}
+
+static bool may_go(const struct cut *c, const struct cut_call *call)
+{
+    return has_turn(c, call) && !(call->removes && c->needs_check);
 }
 
 void cut_do(struct cut *c, struct cut_call *call)
@@ -101,6 +106,17 @@ void cut_end(struct cut *c)
 void cut_go_on(struct cut *c)
 {
     while (c->held != NULL && may_go(c, c->held))
+        go(take(c));
+}
+
+bool cut_awaits_check(const struct cut *c, bool whole)
+{
+    return c->held != NULL && has_turn(c, c->held) && (whole || !c->held->cuts);
+}
+
+void cut_go_on_checked(struct cut *c, bool whole)
+{
+    while (cut_awaits_check(c, whole))
         go(take(c));
 }
 

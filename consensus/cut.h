@@ -21,6 +21,9 @@
  * Entries and cuts are also held while a full segment is still open although much has been written
  * after it: cut_hold_until_closed().
  *
+ * A call for which raft_uv removes files waits for a check of the files, and all calls are held
+ * while an open segment that has vanished is written again: guard_keep.c.
+ *
  * Entries are also held while many are being written: raft_uv gathers the entries that arrive
  * meanwhile in one buffer, and copies that buffer for each call. With 30 MB, this blocked the loop
  * for 0.1 s. Loop thread only. */
@@ -41,6 +44,7 @@ struct cut_call {
     /* Make the call or, if `cancelled`, tell its caller so. Runs once, and may free `call`. */
     void (*go)(struct cut_call *call, bool cancelled);
     bool cuts;    /* The call begins a cut, unless it is cancelled. */
+    bool removes; /* raft_uv may remove files for it: a cut, or a snapshot. */
     size_t bytes; /* Size of the entries that it writes. */
     bool gone;
     struct cut_call *next;
@@ -51,7 +55,9 @@ struct cut {         /* Private, except: */
     const char *dir; /* folder of the log; NULL: assume that each cut succeeds; */
     unsigned flying; /* calls under way; */
     unsigned taking; /* own snapshots being written; */
-    size_t writing;  /* bytes of entries being written. */
+    size_t writing;  /* bytes of entries being written; */
+    bool paused;     /* all calls are held; */
+    bool needs_check; /* calls that remove files wait for cut_go_on_checked(). */
     uint64_t index;  /* The log must end before this entry; 0: no cut. */
     bool unclosed;   /* Calls are held until full segments are closed. */
     uint64_t looked_ms, waited_ms;
@@ -78,6 +84,11 @@ void cut_end(struct cut *c);
  * otherwise raft_uv would lose the cut (UvBarrier gives the cut a barrier of its own, which is
  * dropped with the segment if another barrier is pending). */
 void cut_go_on(struct cut *c);
+/* As cut_go_on(), right after a check of the files. If the check has not left them `whole`, a cut
+ * is still held: raft_uv crashes if it does not find the segment to cut. */
+void cut_go_on_checked(struct cut *c, bool whole);
+/* Return whether cut_go_on_checked() would make a call now. */
+bool cut_awaits_check(const struct cut *c, bool whole);
 /* The log is closed: cancel what is held. */
 void cut_cancel(struct cut *c);
 

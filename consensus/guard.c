@@ -51,8 +51,12 @@ static int guard_set_term(struct raft_io *io, raft_term term)
     struct guard *g = guard_of(io);
     int rv = g->original.set_term(io, term);
 
+    if (rv != 0 && guard_remake_folder(g))
+        rv = g->original.set_term(io, term);
     if (rv != 0)
         guard_die(g, "writing the term", rv);
+    g->stored_vote = 0;
+    g->metadata_writes++;
     return 0;
 }
 
@@ -61,8 +65,12 @@ static int guard_set_vote(struct raft_io *io, raft_id server_id)
     struct guard *g = guard_of(io);
     int rv = g->original.set_vote(io, server_id);
 
+    if (rv != 0 && guard_remake_folder(g))
+        rv = g->original.set_vote(io, server_id);
     if (rv != 0)
         guard_die(g, "writing the vote", rv);
+    g->stored_vote = server_id;
+    g->metadata_writes++;
     return 0;
 }
 
@@ -81,10 +89,11 @@ static int guard_start(struct raft_io *io, unsigned msecs, raft_io_tick_cb tick,
 
 void guard_go_on_closing(struct guard *g)
 {
-    if (!g->io_closed || g->reading || g->checked != NULL)
+    if (!g->io_closed || g->reading || g->checked != NULL || guard_is_checking_files(g))
         return;
     cut_cancel(&g->cut);
     guard_cancel_put(g);
+    guard_end_keeping(g);
     g->closed(g->io);
 }
 
@@ -173,6 +182,7 @@ void guard_watch(struct guard *g)
     guard_go_on_putting(g);
     guard_go_on_getting(g, false);
     guard_go_on_receiving(g);
+    guard_go_on_keeping(g);
     forget_leader_on_turn(&g->forget_leader, g->io->data,
                           precedence_waits(&g->longest, g->io->data), clock_boot_ms());
     heap_sweep(SWEPT_A_TURN);

@@ -133,7 +133,8 @@
  *    its log by it, and so loses its own data, too. If the snapshot cannot be read, libraft frees
  *    pointers that it never set (legacy.c, legacyLoadSnapshotCb). Therefore the guard checks what
  *    was read, and in both cases sends nothing. The leader takes a new snapshot:
- *    guard_take_snapshot_fault().
+ *    guard_take_snapshot_fault(). If the folder has no snapshot, raft_uv reports success and leaves
+ *    its answer unset (uv_snapshot.c, uvSnapshotGetWorkCb). So the guard has that memory zeroed.
  * 30. A tick sends no heartbeat to a follower that was sent anything lately. The next tick
  *    considers that follower unreachable, since it has not answered in between (timeout.c,
  *    checkContactQuorum), and from then on sends it entries only with heartbeats. So an idle
@@ -152,6 +153,10 @@
  *    checkContactQuorum), and so on for an election time-out. A leader that needs this follower
  *    may step down, and the transfer begins anew in the next term. Therefore the guard sends the
  *    heartbeat that is left out.
+ * 34. raft_uv does not notice that its files were deleted. It goes on writing to an open segment
+ * that has no name, and crashes when it cuts a log whose segments are gone (uv_truncate.c,
+ *    uvTruncateWorkCb). Therefore the guard checks the folder four times a second, before each
+ *    snapshot and cut, and at the end, and writes again what has vanished: see kept_files.h.
  *
  * Loop thread only. */
 #ifndef HOLDFAST_CONSENSUS_GUARD_H
@@ -160,6 +165,7 @@
 #include <raft.h>
 #include <stdbool.h>
 #include <stdint.h>
+#include <uv.h>
 
 #include "consensus/acked.h"
 
@@ -219,6 +225,10 @@ void guard_ask_room(struct guard *g, bool (*has_room)(uint64_t bytes, void *data
 /* Set the folder of the segments, for 12; borrowed. NULL: assume that each cut succeeds. */
 void guard_set_folder(struct guard *g, const char *dir);
 
+/* Write files again that vanish from that folder: see 34. Call it once the log is loaded. The
+ * checks run on threads of `loop`. `segment_bytes` is raft_uv's size of a segment. */
+void guard_keep_files(struct guard *g, uv_loop_t *loop, size_t segment_bytes);
+
 /* Get how long the oldest append has been under way; 0 if no append is under way. */
 uint64_t guard_writing_ms(const struct guard *g);
 /* Get how long appends have been under way without any of them finishing. A slow disk finishes some
@@ -242,7 +252,8 @@ bool guard_misses_leader(const struct guard *g);
 bool guard_is_taking_snapshot(const struct guard *g);
 
 /* Get libraft's code for why the newest snapshot could not be sent to a follower, and forget it.
- * 0: no read has failed since the last call. See 29. */
+ * 0: no read has failed since the last call. See 29. RAFT_NOTFOUND: the snapshot has vanished, or a
+ * segment that only a new snapshot can replace. */
 int guard_take_snapshot_fault(struct guard *g);
 
 /* Announce that the data of this node's next own snapshot will not be ready when raft asks to write

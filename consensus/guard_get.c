@@ -5,6 +5,7 @@
 #include "base/clock.h"
 #include "base/memory.h"
 #include "consensus/guard_private.h"
+#include "consensus/heap.h"
 #include "consensus/image.h"
 
 struct guarded_get {
@@ -57,6 +58,8 @@ static void get_done(struct raft_io_snapshot_get *req, struct raft_snapshot *sna
     struct guarded_get *get = req->data;
     struct guard *g = get->guard;
 
+    if (status == 0 && snapshot->n_bufs == 0)
+        status = RAFT_NOTFOUND;
     if (status != 0) {
         raft_free(snapshot); /* A failed read leaves the fields unset. */
         get_end(get, status);
@@ -134,7 +137,9 @@ void guard_go_on_getting(struct guard *g, bool all)
             g->gets_tail = &g->gets;
         g->getting = true;
         get->began_ms = now;
+        heap_zero(true);
         int rv = g->original.snapshot_get(g->io, &get->req, get_done);
+        heap_zero(false);
         if (rv != 0)
             guard_die(g, "reading a snapshot for a follower", rv);
     }

@@ -25,6 +25,7 @@ struct guarded_append {
     raft_io_append_cb cb;
     struct guard *guard;
     uint64_t began_ms, began_ns;
+    uint64_t end;  /* Its last entry. */
     uint64_t last; /* Raise the mark to this entry once all are written. */
     struct cut_call call;
     const struct raft_entry *entries; /* Borrowed until the write is done; so is their memory. */
@@ -82,6 +83,7 @@ static void truncate_go(struct cut_call *call, bool cancelled)
     if (!cancelled) {
         mark_cut(g, t->index);
         cut_begin(&g->cut, t->index);
+        guard_release_files(g, 0, t->index);
         int rv = g->original.truncate(g->io, t->index);
         if (rv != 0)
             guard_die(g, "truncating the log", rv);
@@ -100,8 +102,8 @@ int guard_truncate(struct raft_io *io, raft_index index)
     if (!cuts)
         return 0;
     struct guarded_cut *t = xcalloc(1, sizeof *t);
-    *t =
-        (struct guarded_cut){.call = {.go = truncate_go, .cuts = true}, .guard = g, .index = index};
+    *t = (struct guarded_cut){
+        .call = {.go = truncate_go, .cuts = true, .removes = true}, .guard = g, .index = index};
     cut_do(&g->cut, &t->call);
     return 0;
 }
@@ -143,8 +145,10 @@ static void append_done(struct raft_io_append *req, int status)
         g->cut.writing -= written;
     }
     g->wrote_ms = clock_boot_ms();
-    if (status == 0)
+    if (status == 0) {
         histogram_add(&g->write_times, (clock_boot_ns() - a->began_ns) / 1000);
+        g->stored_last = a->end;
+    }
     if (status == 0)
         acked_raise(g->acked, a->last);
     else if (status != RAFT_CANCELED)
@@ -213,7 +217,7 @@ int guard_append(struct raft_io *io, struct raft_io_append *req, const struct ra
     a->guard = g;
     a->began_ms = clock_boot_ms();
     a->began_ns = clock_boot_ns();
-    a->last = g->next_append + n - 1;
+    a->end = a->last = g->next_append + n - 1;
     a->call.go = append_go;
     a->entries = entries;
     a->n = n;
@@ -307,8 +311,13 @@ int guard_load(struct raft_io *io, raft_term *term, raft_id *voted_for,
     if (*snapshot != NULL && (*snapshot)->index > last)
         last = (*snapshot)->index;
     g->next_append = last + 1;
-    if (*snapshot != NULL)
+    g->stored_last = last;
+    g->stored_vote = *voted_for;
+    g->metadata_writes = *term > 0;
+    if (*snapshot != NULL) {
+        g->stored_snapshot = (*snapshot)->index;
         note_snapshot(g, *snapshot);
+    }
     if (last >= acked_index(g->acked))
         return 0;
     snprintf(io->errmsg, sizeof io->errmsg,
@@ -378,8 +387,13 @@ static void put_done(struct raft_io_snapshot_put *req, int status)
     struct guarded_put *p = req->data;
     struct guard *g = p->guard;
 
+    /* If files have vanished under this node's own snapshot, give it up: the log is restored. */
+    if (status != 0 && status != RAFT_CANCELED && p->taken && guard_has_lost_files(g))
+        status = RAFT_CANCELED;
     if (status != 0 && status != RAFT_CANCELED)
         guard_die(g, "writing a snapshot", status);
+    if (status == 0)
+        g->stored_snapshot = p->index;
     if (p->call.gone && p->taken)
         g->cut.taking--;
     else if (p->call.gone)
@@ -509,8 +523,10 @@ static void put_go(struct cut_call *call, bool cancelled)
     if (!p->taken) { /* An installed snapshot also cuts the log, once it is written. */
         mark_cut(g, p->index + 1);
         cut_begin(&g->cut, p->index + 1);
+        guard_release_files(g, UINT64_MAX, 1);
         g->cut.flying++;
     } else {
+        guard_release_files(g, p->index > p->trailing ? p->index - p->trailing + 1 : 1, 0);
         g->cut.taking++;
         if (g->cut.dir != NULL) {
             note_open_segment(g, p);
@@ -558,6 +574,7 @@ int guard_snapshot_put(struct raft_io *io, unsigned trailing, struct raft_io_sna
     p->trailing = trailing;
     p->call.go = put_go;
     p->call.cuts = !p->taken;
+    p->call.removes = true;
     if (p->taken && g->expecting)
         g->unready = p;
     else
@@ -577,6 +594,7 @@ void guard_watch_cut(struct guard *g)
                  "stopping before another one is full",
                  g->data);
     if (state == CUT_DONE) {
+        g->stored_last = g->cut.index - 1;
         mark_cut(g, 0);
         cut_end(&g->cut);
     }

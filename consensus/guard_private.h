@@ -80,6 +80,11 @@ struct guard {
     raft_index told_commit;  /* The highest commit index that a leader has sent, */
     uint64_t told_commit_ms; /* and when it first came. */
     struct cut cut;
+    struct keeper *keeper;                 /* See guard_keep_files(); NULL: none. */
+    raft_index stored_last;                /* What raft_uv has written: the last entry, */
+    raft_index stored_snapshot;            /* the last entry in the newest snapshot, */
+    raft_id stored_vote;                   /* and the vote. */
+    uint64_t metadata_writes;              /* Writes of term and vote, at least. */
     struct guarded_get *gets, **gets_tail; /* Reads of snapshots for followers that wait. */
     bool getting;                          /* A snapshot is being read. */
     uint64_t get_next_ms;                  /* Earliest time to begin the next read. */
@@ -141,6 +146,21 @@ int guard_snapshot_get(struct raft_io *io, struct raft_io_snapshot_get *req,
 void guard_go_on_getting(struct guard *g, bool all);
 /* Have a leader send its snapshot again soon, if `result` shows that a follower lacks it. */
 void guard_hurry_snapshot(struct guard *g, const struct raft_append_entries_result *result);
+
+/* --------------------------------------------------------------- guard_keep.c */
+
+/* Begin a check of the files if one is due. */
+void guard_go_on_keeping(struct guard *g);
+bool guard_is_checking_files(const struct guard *g);
+/* Note that raft_uv is about to remove files: for a snapshot, the segments that end before entry
+ * `before`; for a cut, those from entry `from` on. 0: none. */
+void guard_release_files(struct guard *g, uint64_t before, uint64_t from);
+/* Return whether files were deleted since the snapshot that is being written began. Blocks. */
+bool guard_has_lost_files(const struct guard *g);
+/* Make the folder again if it has vanished, and return whether it had. Blocks. */
+bool guard_remake_folder(const struct guard *g);
+/* Check the files for the last time, after raft_uv has closed them. Blocks. */
+void guard_end_keeping(struct guard *g);
 
 /* --------------------------------------------------------------- guard_tick.c */
 

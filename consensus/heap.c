@@ -27,6 +27,8 @@ static __thread struct {
     bool gathering;
 } kept;
 
+static __thread bool is_zeroing;
+
 /* Allocate snapshots in huge pages: giving back 200 MB in small pages holds up the loop for 30
  * ms. */
 static void *allocate(size_t alignment, size_t size)
@@ -53,7 +55,9 @@ static void *bounded_malloc(void *data, size_t size)
         p = small_pool_take(&pool, size);
         pthread_mutex_unlock(&pool_lock);
     }
-    return p != NULL ? p : allocate(_Alignof(max_align_t), size);
+    if (p == NULL)
+        p = allocate(_Alignof(max_align_t), size);
+    return p != NULL && is_zeroing ? memset(p, 0, size) : p;
 }
 
 static void release(void *p)
@@ -133,6 +137,11 @@ void heap_bound(void)
     };
 
     raft_heap_set(&heap);
+}
+
+void heap_zero(bool zeroing)
+{
+    is_zeroing = zeroing;
 }
 
 void heap_gather(bool gathering)

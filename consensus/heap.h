@@ -20,6 +20,10 @@
 /* Install the limit for the whole process. Calling it twice is harmless. */
 void heap_bound(void);
 
+/* While `zeroing`, fill the blocks that libraft allocates in this thread with zeros: guard.h, 29.
+ */
+void heap_zero(bool zeroing);
+
 /* While `gathering`, only note the blocks that libraft frees in this thread, for heap_sweep().
  * libraft frees thousands of log entries at once when a snapshot has taken their place. After a
  * fork(), the first write to each page makes the kernel copy or map it anew, so freeing 8192

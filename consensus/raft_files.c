@@ -169,6 +169,26 @@ fail:
     return error_from_errno(saved);
 }
 
+uint32_t raft_segment_measure(const char *path, uint64_t *ret_entries, size_t *ret_len)
+{
+    struct raft_file f = {0};
+    struct raft_batch batch;
+    const char *fault;
+    uint32_t code = raft_file_read(path, &f);
+
+    *ret_entries = 0;
+    *ret_len = RAFT_WORD;
+    while (code == 0 && *ret_len < f.len && raft_file_batch(&f, *ret_len, true, &batch, &fault)) {
+        *ret_len += batch.len;
+        *ret_entries += batch.entries;
+    }
+    for (size_t i = *ret_len; code == 0 && i < f.len; i++)
+        if (f.data[i] != 0)
+            code = ERROR_FILE_CORRUPT;
+    free(f.data);
+    return code;
+}
+
 enum raft_file_kind raft_file_kind(const char *name, uint64_t *ret_first, uint64_t *ret_last)
 {
     unsigned long long a, b, c;

@@ -56,6 +56,10 @@ enum { RAFT_FILE_ENTRY_COMMAND = 1 }; /* A value of *ret_type: RAFT_COMMAND. */
 bool raft_batch_entry(const struct raft_batch *b, struct raft_batch_cursor *c, unsigned *ret_type,
                       const uint8_t **ret_data, size_t *ret_len);
 
+/* Count the entries of a segment to which nothing is being written, and its bytes up to the end of
+ * the last entry. Returns 0 or an error code; ERROR_FILE_CORRUPT: more than zeros follow. */
+uint32_t raft_segment_measure(const char *path, uint64_t *ret_entries, size_t *ret_len);
+
 uint64_t raft_file_u64(const uint8_t *p);
 uint32_t raft_file_u32(const uint8_t *p);
 /* Get the checksum of libraft's segments: CRC-32 with polynomial 0x04c11db7, most

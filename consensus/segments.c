@@ -310,28 +310,6 @@ static uint64_t gap(const struct listing *l)
     return missing;
 }
 
-/* Count the entries of a segment, and its bytes up to the end of the last entry. Only zeros may
- * follow, since nothing was being written to the segment any more. */
-static uint32_t measure(const char *path, uint64_t *ret_entries, size_t *ret_len)
-{
-    struct raft_file f = {0};
-    struct raft_batch batch;
-    const char *fault;
-    uint32_t code = raft_file_read(path, &f);
-
-    *ret_entries = 0;
-    *ret_len = RAFT_WORD;
-    while (code == 0 && *ret_len < f.len && raft_file_batch(&f, *ret_len, true, &batch, &fault)) {
-        *ret_len += batch.len;
-        *ret_entries += batch.entries;
-    }
-    for (size_t i = *ret_len; code == 0 && i < f.len; i++)
-        if (f.data[i] != 0)
-            code = ERROR_FILE_CORRUPT;
-    free(f.data);
-    return code;
-}
-
 /* Do what raft_uv does to close a segment. */
 static bool close_segment(const char *dir, const char *path, size_t len, const char *closed)
 {
@@ -351,7 +329,7 @@ static uint32_t close_as(const struct listing *l, const struct file *f, uint64_t
     char *path = xasprintf("%s/%s", l->dir, f->name), *closed = NULL;
     uint64_t entries = 0;
     size_t len;
-    uint32_t code = measure(path, &entries, &len);
+    uint32_t code = raft_segment_measure(path, &entries, &len);
     uint64_t last = first + entries - 1;
 
     if (code != 0) {

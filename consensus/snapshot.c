@@ -97,10 +97,16 @@ void snapshot_replace_if_unreadable(struct consensus *c)
     if (fault == 0 || clock_boot_ms() < c->replace_next_ms)
         return;
     c->replace_next_ms = clock_boot_ms() + AGAIN_MS;
-    log_error("raft",
-              "the newest snapshot in %s cannot be read for another node (%s): taking a new one. "
-              "Check this node's disk",
-              c->dir, raft_strerror(fault));
+    if (fault == RAFT_NOTFOUND)
+        log_error("raft",
+                  "a snapshot or a segment in %s has vanished: taking a new snapshot. Do not stop "
+                  "this node before it has logged that snapshot",
+                  c->dir);
+    else
+        log_error("raft",
+                  "the newest snapshot in %s cannot be read for another node (%s): taking a new "
+                  "one. Check this node's disk",
+                  c->dir, raft_strerror(fault));
     consensus_measure(c);
 }
 

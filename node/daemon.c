@@ -277,6 +277,7 @@ void daemon_close(struct daemon *d)
     key_announcer_close(d->key_announcer);
     space_close(d->space);
     log_keeper_close(d->log_keeper);
+    dir_keeper_close(d->dir_keeper);
     executor_close(d->executor);
     relay_close(d->relay);
     exposure_close(d->exposure);
@@ -295,6 +296,7 @@ void daemon_close(struct daemon *d)
 
 static void free_all(struct daemon *d)
 {
+    dir_keeper_free(d->dir_keeper);
     api_free(d->api);
     fence_free(d->fence);
     catalog_free(d->catalog);
@@ -391,6 +393,8 @@ void daemon_start(struct daemon *d, struct config *config)
     if (code != 0)
         start_failed(d, code, why);
     own_id_note_log(config);
+    d->dir_keeper =
+        dir_keeper_open(&d->loop, config->data_dir, d->folder, d->mark_store, d->keyring);
     relay_start(d->relay, d->consensus, d->peers);
     pulse_start(d->pulse, d->consensus, d->peers);
     members_start(d->members, d->consensus, d->peers);

@@ -12,6 +12,7 @@
 #include "node/catalog.h"
 #include "node/config.h"
 #include "node/data_dir.h"
+#include "node/dir_keeper.h"
 #include "node/doubt.h"
 #include "node/executor.h"
 #include "node/exposure.h"
@@ -52,6 +53,7 @@ struct daemon {
     const struct config *config;
     uint32_t self;
     struct data_dir *folder;
+    struct dir_keeper *dir_keeper;
     struct keyring *keyring;
     struct key_announcer *key_announcer;
     struct replica *replica;

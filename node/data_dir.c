@@ -82,6 +82,20 @@ static uint32_t take_lock(struct data_dir *d, char **ret_why)
     return code;
 }
 
+uint32_t data_dir_lock_again(struct data_dir *d)
+{
+    int former = d->lock_fd;
+    char *why = NULL;
+    uint32_t code = take_lock(d, &why);
+
+    if (code == 0)
+        close(former);
+    else
+        d->lock_fd = former;
+    free(why);
+    return code;
+}
+
 static bool is_identity(const char *text)
 {
     size_t n = 0;

@@ -30,6 +30,10 @@ struct data_dir;
 uint32_t data_dir_open(const char *data_dir, struct data_dir **ret, char **ret_why);
 void data_dir_close(struct data_dir *d); /* Removes `pid`. NULL is fine. */
 
+/* Make the file `lock` again after it has vanished, and lock it. Returns 0 or a code. Any thread.
+ */
+uint32_t data_dir_lock_again(struct data_dir *d);
+
 const char *data_dir_disk(const struct data_dir *d);
 const char *data_dir_raft_dir(const struct data_dir *d);
 

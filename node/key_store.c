@@ -262,6 +262,30 @@ static uint32_t write_keys(struct key_store *s, const char *dir, const struct ke
     return key_id_equal(own, &s->saved) ? 0 : promote(s, dir, r->own, ret_why);
 }
 
+static bool has_vanished(const struct key_store *s, const char *name)
+{
+    char *path = xasprintf("%s/%s", s->data_dir, name);
+    bool vanished = access(path, F_OK) != 0 && errno == ENOENT;
+
+    if (vanished)
+        log_warn("keys",
+                 "%s has vanished: writing it again. Do not delete the files of a running node",
+                 path);
+    free(path);
+    return vanished;
+}
+
+void key_store_notice_losses(struct key_store *s)
+{
+    if (!key_id_is_none(&s->saved) &&
+        (has_vanished(s, "keys/key.pem") || has_vanished(s, "keys/cert.pem")))
+        s->saved = (struct key_id){0};
+    if (s->listed > 0 && has_vanished(s, "keys/list"))
+        s->listed = 0;
+    if (s->marked && has_vanished(s, MARK))
+        s->marked = false;
+}
+
 uint32_t key_store_write(struct key_store *s, const struct key_record *r, char **ret_why)
 {
     char *dir = xasprintf("%s/keys", s->data_dir);

@@ -48,6 +48,9 @@ struct key_store {
  * when the cluster was secured. */
 uint32_t key_store_read(struct key_store *s, const char *data_dir, struct key_record *ret,
                         char **ret_why);
+/* Notice which files have vanished, so that the next key_store_write() writes them, and log that.
+ */
+void key_store_notice_losses(struct key_store *s);
 /* Make `r` durable. Returns 0, or a code with *ret_why (to free); the files then hold `r` or what
  * they held before. */
 uint32_t key_store_write(struct key_store *s, const struct key_record *r, char **ret_why);

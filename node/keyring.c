@@ -16,6 +16,7 @@ struct writing {
     struct keyring *keyring;
     struct key_record record;
     bool rekeys;
+    bool has_losses;
     uint32_t code;
     char *why;
 };
@@ -43,6 +44,8 @@ static void write_aside(uv_work_t *work)
 {
     struct writing *w = (struct writing *)work;
 
+    if (w->has_losses)
+        key_store_notice_losses(&w->keyring->store);
     w->code = key_store_write(&w->keyring->store, &w->record, &w->why);
 }
 
@@ -81,10 +84,27 @@ void keyring_flush(struct keyring *k)
     w->keyring = k;
     key_record_copy(&w->record, &k->now);
     w->rekeys = rekey_prepare(k, &w->record);
+    w->has_losses = k->has_losses;
+    k->has_losses = false;
     k->dirty = false;
     k->writing = true;
     if (uv_queue_work(k->loop, &w->work, write_aside, written) != 0)
         abort(); /* uv_queue_work() fails only without a function to call. */
+}
+
+void keyring_stop(struct keyring *k)
+{
+    k->loop = NULL;
+}
+
+void keyring_restore(struct keyring *k)
+{
+    if (k->loop == NULL)
+        key_store_notice_losses(&k->store);
+    else
+        k->has_losses = true;
+    k->dirty = true;
+    keyring_flush(k);
 }
 
 void keyring_changed(struct keyring *k)

@@ -33,6 +33,10 @@ uint32_t keyring_open(const struct config *config, struct keyring **ret, char **
 struct keyring *keyring_peek(const struct config *config);
 /* From now on write the files in a thread of `loop`. Until this call, each change blocks. */
 void keyring_start(struct keyring *k, uv_loop_t *loop);
+/* The loop has run: each change blocks again. */
+void keyring_stop(struct keyring *k);
+/* Have the files written again, since some have vanished. */
+void keyring_restore(struct keyring *k);
 void keyring_free(struct keyring *k); /* Once the loop has run. NULL is fine. */
 
 /* Have `changed` called after each change of the list, of the own key, or of being secured. */

@@ -21,6 +21,7 @@ struct keyring {
     bool dirty;             /* `now` has changed since the last write began, or that failed. */
     uint64_t changes;       /* Calls of keyring_changed(). */
     bool writing;
+    bool has_losses; /* Files have vanished since the last write began. */
     bool own_is_durable;
     bool write_failed; /* The last write has failed, and the log says so. */
     /* DATA/secured is newer than the list on the disk. So a list of an open cluster may be from

@@ -234,7 +234,7 @@ static int make_anew(struct mark_store *s)
     int fd = open(tmp, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
     uint64_t born_ns = fd >= 0 ? birth_ns(fd) : 0;
     take_page(s, born_ns);
-    if (born_ns == 0 || posix_fallocate(fd, 0, FILE_BYTES) != 0 ||
+    if (fd < 0 || (born_ns == 0 && s->born_ns != 0) || posix_fallocate(fd, 0, FILE_BYTES) != 0 ||
         pwrite(fd, s->copy, sizeof *s->copy, 0) != sizeof *s->copy || fsync(fd) != 0 ||
         rename(tmp, path) != 0) {
         if (fd >= 0)
@@ -247,6 +247,21 @@ static int make_anew(struct mark_store *s)
     return fd;
 }
 
+/* Go on with a new file. Returns false if it could not be made. */
+static bool switch_file(struct mark_store *s)
+{
+    int fd = make_anew(s);
+
+    if (fd < 0)
+        return false;
+    close(s->fd);
+    s->fd = fd;
+    s->is_unnamed = true;
+    s->born_ns = birth_ns(fd);
+    memcpy(s->written, s->copy, sizeof *s->written);
+    return true;
+}
+
 /* Replace the file from time to time, so that its time of birth soon differs from that in any
  * backup. If old content is then copied into this very file, the time of birth noted in the content
  * differs from that of the file. */
@@ -257,14 +272,7 @@ static void renew(struct mark_store *s)
     if (s->born_ns == 0 || (s->renewed_ms != 0 && now - s->renewed_ms < MARK_RENEW_MS))
         return;
     s->renewed_ms = now;
-    int fd = make_anew(s);
-    if (fd < 0)
-        return;
-    close(s->fd);
-    s->fd = fd;
-    s->is_unnamed = true;
-    s->born_ns = birth_ns(fd);
-    memcpy(s->written, s->copy, sizeof *s->written);
+    (void)switch_file(s);
 }
 
 /* Write the file. If `ret_fd` is not NULL, it gets a descriptor of the file, which the caller syncs
@@ -287,6 +295,14 @@ static uint32_t write_file(struct mark_store *s, int *ret_fd)
 static void write_aside(void *store)
 {
     write_file(store, NULL);
+}
+
+uint32_t mark_store_restore(struct mark_store *s)
+{
+    pthread_mutex_lock(&s->writing);
+    bool made = switch_file(s);
+    pthread_mutex_unlock(&s->writing);
+    return made ? mark_store_sync(s) : ERROR_IO_DEVICE;
 }
 
 uint32_t mark_store_sync(struct mark_store *s)

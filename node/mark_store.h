@@ -14,7 +14,7 @@
  * The simulation has no files: tests/sim/mark_store.c implements this header on the simulated
  * machine, and says there how a folder is set back to a backup.
  *
- * Loop thread, except mark_store_sync(). */
+ * Loop thread, except mark_store_sync() and mark_store_restore(). */
 #ifndef HOLDFAST_NODE_MARK_STORE_H
 #define HOLDFAST_NODE_MARK_STORE_H
 
@@ -65,6 +65,9 @@ void mark_store_set_origin(struct mark_store *s, uint64_t origin);
 
 /* Wait until all that was put is on the disk. From any thread; returns 0 or a code. */
 uint32_t mark_store_sync(struct mark_store *s);
+
+/* Write the file again after it has vanished. From any thread; returns 0 or a code. */
+uint32_t mark_store_restore(struct mark_store *s);
 
 /* Return whether the content of the file comes from another file. If so, the folder was copied, or
  * restored file by file, perhaps by overwriting the existing files. To notice this, the store

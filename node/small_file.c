@@ -24,10 +24,20 @@ uint32_t small_file_sync(const char *dir)
     return code;
 }
 
-static uint32_t replace(const char *dir, const char *name, const char *text, bool durable)
+enum way { HINT, WRITE, PUT_BACK };
+
+static bool give_name(const char *tmp, const char *path, enum way way)
+{
+    if (way != PUT_BACK)
+        return rename(tmp, path) == 0;
+    return (link(tmp, path) == 0 || errno == EEXIST) && unlink(tmp) == 0;
+}
+
+static uint32_t replace(const char *dir, const char *name, const char *text, enum way way)
 {
     char *path = xasprintf("%s/%s", dir, name);
-    char *tmp = xasprintf("%s/%s.new", dir, name);
+    char *tmp = xasprintf("%s/%s.%s", dir, name, way == PUT_BACK ? "back" : "new");
+    bool durable = way != HINT;
     uint32_t code = 0;
     size_t len = strlen(text);
     mode_t mode = strcmp(name, "pid") == 0 ? 0644 : 0600;
@@ -36,7 +46,7 @@ static uint32_t replace(const char *dir, const char *name, const char *text, boo
 
     if (written >= 0 && written != (ssize_t)len)
         code = ERROR_DISK_FULL;
-    else if (written < 0 || (durable && fsync(fd) != 0) || rename(tmp, path) != 0)
+    else if (written < 0 || (durable && fsync(fd) != 0) || !give_name(tmp, path, way))
         code = error_from_errno(errno);
     if (fd >= 0)
         close(fd);
@@ -51,12 +61,17 @@ static uint32_t replace(const char *dir, const char *name, const char *text, boo
 
 uint32_t small_file_write(const char *dir, const char *name, const char *text)
 {
-    return replace(dir, name, text, true);
+    return replace(dir, name, text, WRITE);
 }
 
 uint32_t small_file_hint(const char *dir, const char *name, const char *text)
 {
-    return replace(dir, name, text, false);
+    return replace(dir, name, text, HINT);
+}
+
+uint32_t small_file_put_back(const char *dir, const char *name, const char *text)
+{
+    return replace(dir, name, text, PUT_BACK);
 }
 
 char *small_file_read(const char *dir, const char *name)

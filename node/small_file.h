@@ -12,6 +12,9 @@ uint32_t small_file_write(const char *dir, const char *name, const char *text);
 /* Write a file that may be lost. This does not wait for the disk, so a power cut may leave the file
  * empty. */
 uint32_t small_file_hint(const char *dir, const char *name, const char *text);
+/* Write a file that has vanished, as small_file_write() does. If another thread has written the
+ * file meanwhile, leave that. */
+uint32_t small_file_put_back(const char *dir, const char *name, const char *text);
 /* Get the first line of a file; the caller frees it. Returns NULL if there is no such file. An
  * empty or unreadable file gives "", so that it is not mistaken for a missing file. */
 char *small_file_read(const char *dir, const char *name);

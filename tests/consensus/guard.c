@@ -6,6 +6,7 @@
 
 #include "base/clock.h"
 #include "consensus/guard_private.h"
+#include "consensus/heap.h"
 #include "tests/consensus/guard_fake.h"
 #include "tests/consensus/world.h"
 
@@ -354,6 +355,35 @@ static void on_got(struct raft_io_snapshot_get *req, struct raft_snapshot *s, in
     raft_free(s->bufs);
     raft_free(s);
     reads.answered++;
+}
+
+/* raft_uv allocates the answer when the read begins, and leaves it unset if there is no snapshot.
+ */
+static int begin_read_of_nothing(struct raft_io *io, struct raft_io_snapshot_get *req,
+                                 raft_io_snapshot_get_cb cb)
+{
+    io->impl = raft_malloc(sizeof(struct raft_snapshot));
+    return begin_read(io, req, cb);
+}
+
+Test(guard, a_snapshot_that_has_vanished_is_not_sent_but_taken_anew)
+{
+    struct raft_io_snapshot_get request;
+    struct fake f;
+
+    heap_bound();
+    fake_open(&f);
+    void *impl = f.io.impl;
+    raft_free(
+        memset(raft_malloc(sizeof(struct raft_snapshot)), 0xff, sizeof(struct raft_snapshot)));
+    f.guard->original.snapshot_get = begin_read_of_nothing;
+    f.io.snapshot_get(&f.io, &request, on_got);
+    struct raft_snapshot *unset = f.io.impl;
+    f.io.impl = impl;
+    reads.cb(reads.req, unset, 0);
+    cr_assert_eq(reads.answered, 1);
+    cr_assert_eq(guard_take_snapshot_fault(f.guard), RAFT_NOTFOUND);
+    fake_close(&f);
 }
 
 /* raft asks anew with each heartbeat that a follower rejects. */

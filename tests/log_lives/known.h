@@ -24,7 +24,7 @@ struct known {
     uint64_t acked;    /* Last entry that was acknowledged. */
     uint64_t snapshot; /* Last entry in the newest snapshot; nothing up to there is cut off. */
     uint64_t number;   /* The last one given. */
-    uint64_t lives, cuts, installed, snapshots, faults; /* For the report. */
+    uint64_t lives, cuts, installed, snapshots, faults, deleted; /* For the report. */
     char fatal[400]; /* Why the last process ended itself; "": it did not. */
 };
 

@@ -1,5 +1,7 @@
 #include "tests/log_lives/life.h"
 
+#include <dirent.h>
+#include <fcntl.h>
 #include <inttypes.h>
 #include <raft/uv.h>
 #include <signal.h>
@@ -15,7 +17,7 @@
 #include "consensus/acked.h"
 #include "consensus/aio.h"
 #include "consensus/disk_check.h"
-#include "consensus/guard.h"
+#include "consensus/guard_private.h"
 #include "consensus/image.h"
 #include "consensus/segments.h"
 #include "tests/log_lives/faulty_disk.h"
@@ -47,6 +49,7 @@ struct log {
     uint64_t next_snapshot; /* with this last entry; 0: none. */
     uint64_t look_ms;
     unsigned looks;
+    bool checking; /* The guard checks the files, and began while it could hold all of them. */
     bool closed;
 };
 
@@ -72,6 +75,8 @@ static void on_fatal(const char *text, void *data)
     struct log *l = data;
 
     snprintf(l->known->fatal, sizeof l->known->fatal, "%s", text);
+    if (l->life->deletes)
+        fail(l, "deleted files have ended the process");
     _exit(LIFE_GAVE_UP);
 }
 
@@ -138,6 +143,7 @@ static void open_log(struct log *l)
     l->guard = guard_open(&l->io, l->acked, on_fatal, l);
     guard_set_folder(l->guard, l->life->dir);
     load(l);
+    guard_keep_files(l->guard, &l->loop, l->life->segment_size);
     aio_leave_loop();
 }
 
@@ -292,6 +298,36 @@ static void install(struct log *l)
     put(l, last, 0);
 }
 
+/* --------------------------------------------------------------------- deleting */
+
+/* Delete some files, all files, or the whole folder. */
+static void delete_files(struct log *l)
+{
+    DIR *dir = opendir(l->life->dir);
+    const struct dirent *entry;
+    bool all = rand() % 2 == 0;
+
+    while (dir != NULL && (entry = readdir(dir)) != NULL)
+        if (all || rand() % 3 == 0)
+            l->known->deleted += unlinkat(dirfd(dir), entry->d_name, 0) == 0;
+    if (dir != NULL)
+        closedir(dir);
+    if (all && rand() % 2 == 0)
+        rmdir(l->life->dir);
+}
+
+/* Delete files only right after a check. What the guard has never seen needs a new snapshot, which
+ * is the business of snapshot.c. Writes go on meanwhile, and cuts and snapshots follow at once. */
+static void watch_and_delete(struct log *l)
+{
+    bool quiet = !l->changing && !l->putting, was_checking = guard_is_checking_files(l->guard);
+
+    if (l->life->deletes && l->checking && !was_checking && quiet && rand() % 2 == 0)
+        delete_files(l);
+    guard_watch(l->guard);
+    l->checking = quiet && (was_checking ? l->checking : guard_is_checking_files(l->guard));
+}
+
 /* ------------------------------------------------------------------------- a life */
 
 static void act(struct log *l, uint64_t now_ms)
@@ -329,7 +365,7 @@ static void on_closed(struct raft_io *io)
 static void end(struct log *l) __attribute__((noreturn));
 static void end(struct log *l)
 {
-    if (rand() % 3 != 0)
+    if (!l->life->deletes && rand() % 3 != 0)
         kill(getpid(), SIGKILL);
     l->raft.data = &l->closed;
     l->io.close(&l->io, on_closed);
@@ -355,7 +391,7 @@ void life_run(const struct life *life)
     while ((now_ms = clock_boot_ms()) < l->began_ms + life->ms) {
         act(l, now_ms);
         uv_run(&l->loop, UV_RUN_NOWAIT);
-        guard_watch(l->guard);
+        watch_and_delete(l);
         if (rand() % 4 == 0)
             usleep(300);
     }

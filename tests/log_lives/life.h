@@ -16,6 +16,7 @@ struct life {
     struct known *known;
     unsigned seed;
     unsigned faults;       /* So many calls of a thousand fail. */
+    bool deletes;          /* Files are deleted under the log. Then it ends in good order. */
     unsigned segment_size; /* A multiple of a block. */
     unsigned ms;           /* How long it lasts, at most. */
 };

@@ -1,5 +1,6 @@
 /* Random lives of a log on real files: writes, cuts and snapshots, by processes that are killed, on
- * a disk on which calls fail that libraft does not check. The simulation has no such files.
+ * a disk on which calls fail that libraft does not check. In every third life, files are deleted
+ * instead. The simulation has no such files.
  *
  *     log-lives [--seeds N] [--from SEED] [--faults PERMILLE]
  *
@@ -54,10 +55,12 @@ static bool run(struct known *known, unsigned seed, unsigned faults)
         return false;
     }
     for (unsigned i = 0; i < LIVES; i++) {
+        const bool deletes = i % 3 == 1;
         const struct life life = {.dir = dir,
                                   .known = known,
                                   .seed = seed * LIVES + i,
-                                  .faults = faults,
+                                  .faults = deletes ? 0 : faults,
+                                  .deletes = deletes,
                                   .segment_size = SEGMENT_BYTES,
                                   .ms = 10 + (seed * 7919 + i * 104729) % LIFE_MS};
         if (!live_once(&life)) {
@@ -76,7 +79,7 @@ int main(int argc, char **argv)
                                             {"faults", required_argument, NULL, 'f'},
                                             {NULL, 0, NULL, 0}};
     unsigned seeds = 20, from = 1, faults = 100, failed = 0;
-    uint64_t lives = 0, cuts = 0, snapshots = 0, installed = 0, hit = 0;
+    uint64_t lives = 0, cuts = 0, snapshots = 0, installed = 0, hit = 0, deleted = 0;
     struct known *known =
         mmap(NULL, sizeof *known, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
     int option;
@@ -95,9 +98,11 @@ int main(int argc, char **argv)
         snapshots += known->snapshots;
         installed += known->installed;
         hit += known->faults;
+        deleted += known->deleted;
     }
     printf("%u histories of a log, %u failed: %" PRIu64 " lives, %" PRIu64 " cuts, %" PRIu64
-           " snapshots, %" PRIu64 " installed, %" PRIu64 " calls failed\n",
-           seeds, failed, lives, cuts, snapshots, installed, hit);
+           " snapshots, %" PRIu64 " installed, %" PRIu64 " calls failed, %" PRIu64
+           " files deleted\n",
+           seeds, failed, lives, cuts, snapshots, installed, hit, deleted);
     return failed != 0;
 }
