@@ -9,21 +9,21 @@
 #include "tests/groupmgr/world.h"
 
 #define DISK "File System"
-#define TEXT(key, value)                                                                 \
-    {                                                                                    \
-        &(struct property){.name = key, .text = value, .text_len = sizeof(value) - 1}, 1 \
+#define TEXT(key, value)                                                                     \
+    {                                                                                        \
+        &(struct property){.name = (key), .text = (value), .text_len = sizeof(value) - 1}, 1 \
     }
-#define CREATE(resource, in, device)                                     \
-    {                                                                    \
-        .kind = COMMAND_RESOURCE_CREATE, .name = resource, .settings = { \
-            .group = in,                                                 \
-            .type = DISK,                                                \
-            .properties = TEXT("Device", device)                         \
-        }                                                                \
+#define CREATE(resource, in, device)                                       \
+    {                                                                      \
+        .kind = COMMAND_RESOURCE_CREATE, .name = (resource), .settings = { \
+            .group = (in),                                                 \
+            .type = DISK,                                                  \
+            .properties = TEXT("Device", device)                           \
+        }                                                                  \
     }
-#define SET(resource, key, value)                                                               \
-    {                                                                                           \
-        .kind = COMMAND_RESOURCE_SET, .name = resource, .settings.properties = TEXT(key, value) \
+#define SET(resource, key, value)                                                                 \
+    {                                                                                             \
+        .kind = COMMAND_RESOURCE_SET, .name = (resource), .settings.properties = TEXT(key, value) \
     }
 
 enum { ISOLATED = ERROR_CLUSTER_NODE_ISOLATED };

@@ -176,6 +176,19 @@ def test_a_crash_loop_is_an_alert_and_the_verdict(cluster, box):
         box.wait(title="loop keeps failing", state="ends")
 
 
+def test_a_file_system_without_fencing_is_an_alert(cluster, box):
+    box.program("note", box.note)
+    cluster.cli("n1", "group", "create", "files")
+    with box.web(cluster, "n1"):
+        cluster.cli("n1", "resource", "create", "files/data", "--type", "filesystem",
+                    "Device=/dev/none")
+        try:
+            assert "FencingRequired=on" in box.wait(kind="disk-unguarded")["advice"]
+        finally:
+            cluster.cli("n1", "resource", "delete", "data")
+        box.wait(kind="disk-unguarded", state="ends")
+
+
 def test_what_is_over_within_the_delay_or_only_a_notice_is_not_told(cluster, box, tmp_path):
     box.program("note", box.note)
     with box.web(cluster, "n1", alert_delay_ms=3600000), box.web(cluster, "n2"):
