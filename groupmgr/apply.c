@@ -14,10 +14,12 @@
 #include "groupmgr/rules/hosting.h"
 #include "groupmgr/rules/quarantine.h"
 #include "groupmgr/rules/queue.h"
+#include "groupmgr/rules/queue_sleep.h"
 #include "groupmgr/rules/rescue.h"
 #include "groupmgr/state/authorship.h"
 #include "groupmgr/state/digest.h"
 #include "groupmgr/state/event.h"
+#include "groupmgr/state/promise.h"
 #include "groupmgr/state/record.h"
 #include "groupmgr/state/refuse.h"
 #include "groupmgr/state/registry_store.h"
@@ -62,6 +64,14 @@ static void timer_due(struct cluster *c, struct timer *t)
     }
 }
 
+/* Get the group that a timer is about; NULL: it is about a node or the cluster. */
+static struct group_record *timer_group(const struct timer *t)
+{
+    if (t->kind == TIMER_RESTART || t->kind == TIMER_RETRY)
+        return group_record(((struct resource_record *)t->record)->resource.group);
+    return t->kind == TIMER_FORMING || t->kind == TIMER_QUARANTINE ? NULL : t->record;
+}
+
 /* Run all timers that are due. Time passes with every command, also with one that is refused or
  * repeated: what falls due depends on the stamp alone. */
 static void timers_run(struct cluster *c)
@@ -71,8 +81,10 @@ static void timers_run(struct cluster *c)
     c->command = COMMAND_TICK;
     while ((t = timer_first(c)) != NULL && *t->at_ms <= c->now_ms) {
         timer_set(c, t, 0);
+        effort_step(c, timer_group(t));
         timer_due(c, t);
     }
+    effort_end_phase(c);
 }
 
 /* --------------------------------------------------------------- dispatch */
@@ -157,13 +169,20 @@ static void settle_touched(struct cluster *c)
     }
 }
 
+static void wakes_forget(struct cluster *c)
+{
+    c->queue_woken = c->room_freed = false;
+    for (unsigned i = 0; i < c->node_count; i++)
+        c->nodes[i]->woken = false;
+}
+
 /* Settle until nothing changes any more: an operation that begins from the queue, or as part of a
- * drain or failback, may end at once and make room for more. */
+ * drain or failback, may end at once and make room for more. effort.h bounds this. */
 static void settle_all(struct cluster *c)
 {
     do {
         settle_touched(c);
-        while (c->queue_woken || c->room_freed) {
+        while ((c->queue_woken || c->room_freed) && effort_round(c)) {
             bool freed = c->room_freed;
 
             c->room_freed = false;
@@ -176,7 +195,11 @@ static void settle_all(struct cluster *c)
                 failures_look_elsewhere(c);
             settle_touched(c);
         }
-    } while (drains_run(c));
+    } while (drains_run(c) && effort_round(c));
+    if (c->effort.cut_off)
+        wakes_forget(c);
+    promises_end(c);
+    effort_end_phase(c);
 }
 
 static void dispatch(struct cluster *c, const struct command *cmd, struct reply *reply)
@@ -258,6 +281,7 @@ void cluster_apply(struct cluster *c, uint64_t stamp_ms, const struct command *c
         dispatch_once(c, cmd, ret);
     registry_end_command(c);
     agenda_keep_up(c);
+    queue_keep_up(c);
     if (cmd->kind == COMMAND_PULSE)
         digests_catch_up(c);
     else

@@ -8,6 +8,7 @@
 #include "groupmgr/rules/drain.h"
 #include "groupmgr/rules/fencing.h"
 #include "groupmgr/rules/placement.h"
+#include "groupmgr/rules/queue_sleep.h"
 #include "groupmgr/rules/rescue.h"
 #include "groupmgr/rules/transfer.h"
 #include "groupmgr/state/access_list.h"
@@ -272,7 +273,7 @@ static const char *operation_fault(const struct cluster *c, const struct group_r
     if (fault != NULL)
         return fault;
     MUST(g->shown_operation == op->id && g->ended_code == 0);
-    MUST(op->queued == (g->queue.next != NULL));
+    MUST(op->queued == (g->waiter.state != WAITER_NONE));
     if (!operation_runs(op))
         return NULL;
     MUST(op->target == 0 || find_node(c, op->target) != NULL);
@@ -280,19 +281,6 @@ static const char *operation_fault(const struct cluster *c, const struct group_r
     MUST((op->returning || op->cancelled || op->stayed) == (op->code != 0));
     MUST(node_is_up(g->owner));
     MUST(operation_is_busy(g)); /* Else the operation would never end. */
-    return NULL;
-}
-
-static const char *queue_fault(const struct cluster *c, unsigned queued)
-{
-    unsigned linked = 0;
-
-    MUST(!c->queue_woken);
-    for (const struct queue_link *l = c->queue.next; l != &c->queue; l = l->next) {
-        MUST(l->next->prev == l && l->prev->next == l);
-        linked++;
-    }
-    MUST(linked == queued);
     return NULL;
 }
 
@@ -368,7 +356,8 @@ static const char *group_fault(const struct cluster *c, const struct group_recor
         MUST(g->group.resources[i - 1]->id < g->group.resources[i]->id);
     if (fault != NULL)
         return fault;
-    MUST(!g->touched);
+    MUST(!g->touched && g->promised_on == NULL);
+    MUST(group_set_has(&c->failed, g) == (g->group.state == GROUP_FAILED));
     MUST(g->group.held == CAUSE_NONE || !group_runs(g) || c->level < HELD_MOVE_LEVEL);
     MUST(g->group.nowhere.why.index == 0 || !node_can_host(g->owner));
     MUST(g->group.id <= c->index);
@@ -410,7 +399,7 @@ static const char *events_fault(const struct cluster *c)
 const char *cluster_fault(const struct cluster *c)
 {
     const char *fault = nodes_fault(c);
-    unsigned resources = 0, groups = 0, queued = 0, failed = 0;
+    unsigned resources = 0, groups = 0, failed = 0;
     const struct group_record *g;
 
     DL_FOREACH(c->groups, g)
@@ -418,12 +407,13 @@ const char *cluster_fault(const struct cluster *c)
         if (fault == NULL)
             fault = group_fault(c, g);
         resources += g->group.resource_count;
-        queued += g->group.operation.queued;
         failed += g->group.state == GROUP_FAILED;
         groups++;
     }
     if (fault == NULL)
-        fault = queue_fault(c, queued);
+        fault = waiting_fault(c);
+    if (fault == NULL)
+        fault = set_fault(&c->failed);
     if (fault == NULL)
         fault = set_fault(&c->wishes);
     if (fault == NULL)
@@ -447,7 +437,7 @@ const char *cluster_fault(const struct cluster *c)
     MUST(c->epoch > 0);
     MUST(groups == c->group_count && groups <= GROUPS_MAX);
     MUST(resources == c->resource_count && resources <= RESOURCES_MAX);
-    MUST(failed == c->failed_count);
+    MUST(failed == c->failed.count);
     MUST(HASH_CNT(by_id, c->groups_by_id) == groups);
     MUST(HASH_CNT(by_id, c->resources_by_id) == resources);
     return NULL;
@@ -463,6 +453,8 @@ void cluster_check(const struct cluster *c)
         fault = account_fault(c);
     if (fault == NULL)
         fault = agenda_fault(c);
+    if (fault == NULL)
+        fault = queue_sleep_fault(c);
     if (fault == NULL)
         return;
     fprintf(stderr, "cluster at index %llu: this must hold: %s\n", (unsigned long long)c->index,

@@ -208,6 +208,7 @@ static bool follow_up(struct cluster *c, struct group_record *g)
 void group_settle(struct cluster *c, struct group_record *g)
 {
     do {
+        effort_step(c, g);
         walk(c, g);
     } while (follow_up(c, g));
     group_update_state(c, g);

@@ -123,7 +123,7 @@ void failback_run(struct cluster *c, struct node_record *n)
     struct group_record *g = NULL;
     unsigned moves;
 
-    if (!node_can_host(n) || (n->drained.count == 0 && c->wishes.count == 0))
+    if (!node_can_host(n) || (n->drained.count == 0 && c->wishes.count == 0) || c->effort.cut_off)
         return;
     agenda_renew(c);
     moves = n->agenda.moves_back;

@@ -1,5 +1,8 @@
 #include "groupmgr/rules/failure.h"
 
+#include <stdlib.h>
+#include <string.h>
+
 #include "groupmgr/rules/auto_start.h"
 #include "groupmgr/rules/cold_start.h"
 #include "groupmgr/rules/dependency_order.h"
@@ -323,14 +326,19 @@ static void group_look_elsewhere(struct cluster *c, struct group_record *g)
 
 void failures_look_elsewhere(struct cluster *c)
 {
-    struct group_record *g, *next;
+    unsigned count = c->failed.count;
+    struct group_record **groups;
 
-    if (c->level < LOOK_AGAIN_LEVEL || c->failed_count == 0)
+    if (c->level < LOOK_AGAIN_LEVEL || count == 0)
         return;
-    DL_FOREACH_SAFE(c->groups, g, next)
-    if (g->group.state == GROUP_FAILED && node_is_up(g->owner) && group_rests(g) &&
-        !group_awaits_hold(c, g))
-        group_look_elsewhere(c, g);
+    /* A group that fails over may leave the list at once. */
+    groups = xcalloc(count, sizeof(struct group_record *));
+    memcpy(groups, c->failed.groups, count * sizeof(struct group_record *));
+    for (unsigned i = 0; i < count && !c->effort.cut_off; i++)
+        if (node_is_up(groups[i]->owner) && group_rests(groups[i]) &&
+            !group_awaits_hold(c, groups[i]))
+            group_look_elsewhere(c, groups[i]);
+    free(groups);
 }
 
 /* Start `r`, which has failed, on a node that may own it; if there is none, retry later. */

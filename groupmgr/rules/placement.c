@@ -295,17 +295,51 @@ struct node_record *placement_choose(struct cluster *c, const struct group_recor
     return ret->host;
 }
 
+/* ----------------------------------------------------- without a decision */
+
+static enum placement_rule judge_alone(const struct cluster *c, const struct group_record *g,
+                                       const struct node_record *n, const struct question *q,
+                                       bool will_run)
+{
+    struct judging j; /* Not cleared: it is large, and exclusion reads only these fields. */
+    struct judged one;
+
+    j.c = c;
+    j.g = g;
+    j.q = q;
+    j.will_run = will_run;
+    one.n = node_record(&n->node);
+    one.points[PLACEMENT_ANTI_AFFINITY] = will_run ? class_list_others(&g->apart, g, n) : 0;
+    judge_exclusion(&j, &one);
+    return one.rule;
+}
+
+enum placement_rule placement_exclusion(const struct cluster *c, const struct group_record *g,
+                                        const struct node_record *n, const struct question *q)
+{
+    return judge_alone(c, g, n, q, group_will_run(c, g));
+}
+
+uint64_t placement_able_nodes(const struct cluster *c, const struct group_record *g,
+                              const struct question *q)
+{
+    uint64_t able = 0;
+
+    for (unsigned i = 0; i < c->node_count; i++)
+        if ((q->target == NULL || q->target == c->nodes[i]) &&
+            judge_alone(c, g, c->nodes[i], q, false) == PLACEMENT_CHOSEN)
+            able |= node_bit(c->nodes[i]);
+    return able;
+}
+
 bool placement_exists(const struct cluster *c, const struct group_record *g,
                       const struct question *q)
 {
-    struct judging j;
-    bool exists = false;
-
-    judge_begin(&j, c, g, q);
     for (unsigned i = 0; i < c->node_count; i++)
-        exists |=
-            j.nodes[i].rule == PLACEMENT_CHOSEN && (q->target == NULL || q->target == j.nodes[i].n);
-    return exists;
+        if ((q->target == NULL || q->target == c->nodes[i]) &&
+            placement_exclusion(c, g, c->nodes[i], q) == PLACEMENT_CHOSEN)
+            return true;
+    return false;
 }
 
 /* -------------------------------------------------------------- for calls */
@@ -314,14 +348,9 @@ uint32_t placement_target_code(struct cluster *c, struct group_record *g,
                                const struct node_record *n, const struct question *q)
 {
     struct question there = *q;
-    struct judging j;
-    unsigned at = 0;
 
     there.target = n;
-    judge_begin(&j, c, g, &there);
-    while (j.nodes[at].n != n)
-        at++;
-    switch (j.nodes[at].rule) {
+    switch (placement_exclusion(c, g, n, &there)) {
     case PLACEMENT_CHOSEN:
         return 0;
     case PLACEMENT_NOT_POSSIBLE_OWNER:

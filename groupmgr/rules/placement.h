@@ -27,6 +27,13 @@ struct node_record *placement_choose(struct cluster *c, const struct group_recor
 /* True if placement_choose() would find a node. */
 bool placement_exists(const struct cluster *c, const struct group_record *g,
                       const struct question *q);
+/* Get the first rule that excludes `n`; PLACEMENT_CHOSEN: none does. Ignores `q->target`. */
+enum placement_rule placement_exclusion(const struct cluster *c, const struct group_record *g,
+                                        const struct node_record *n, const struct question *q);
+/* Get the set of nodes (node_bit()) that could take `g` if no other group existed and capacities
+ * had no limit. */
+uint64_t placement_able_nodes(const struct cluster *c, const struct group_record *g,
+                              const struct question *q);
 /* Get 0, or the code that says why a client may not send `g` to `n`: 70 paused; 5985 in quarantine;
  * 5005 down or leaving, or the lost owner may still run the group; 5015 not a possible owner, or
  * refused by a handler; 5071 a witness, or enforced anti-affinity; 5079 it lacks a type; 5957 no

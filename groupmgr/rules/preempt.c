@@ -3,177 +3,172 @@
 #include <stdlib.h>
 
 #include "groupmgr/rules/dependency_order.h"
+#include "groupmgr/rules/placement.h"
 #include "groupmgr/rules/queue.h"
 #include "groupmgr/rules/transfer.h"
 #include "groupmgr/state/capacity.h"
-#include "groupmgr/state/decision.h"
+#include "groupmgr/state/level.h"
 #include "groupmgr/state/predicates.h"
+#include "groupmgr/state/promise.h"
 
 /* Victims that would make room on one node. */
 struct sacrifice {
-    const struct node_record *n;
-    struct group_record **victims;
-    unsigned count;
+    struct node_record *n;
+    struct group_list victims;
     uint64_t priorities;              /* Sum of the victims' priorities. */
     uint64_t lacking[QUANTITIES_MAX]; /* Missing amount of each need. */
 };
 
-static bool may_be_pushed_out(const struct cluster *c, const struct group_record *v,
-                              const struct group_record *by)
+uint32_t preempts_below(const struct cluster *c, const struct group_record *g)
 {
-    if (v->share.at == NULL || v->group.priority >= by->group.priority ||
-        v->group.priority >= c->settings.never_preempt_priority)
-        return false;
-    /* Spare a group that is starting or stopping, or that has a locked resource. The group that
-     * needs the room tries again when that has changed. */
-    if (v->group.operation.kind != OPERATION_NONE || group_has_pending(v))
-        return false;
-    for (unsigned i = 0; i < v->group.resource_count; i++)
-        if (v->group.resources[i]->locked)
+    uint32_t priority = g->group.priority, never = c->settings.never_preempt_priority;
+
+    if (priority < c->settings.preemptor_priority)
+        return 0;
+    return priority < never ? priority : never;
+}
+
+/* Get how much of `offer` will be missing for `more` of it, after the groups that are already being
+ * preempted have stopped and those with a promise have started. */
+static uint64_t offer_lacks(const struct offer *offer, uint64_t more)
+{
+    uint64_t wanted = offer->used - offer->leaving + offer->promised + more;
+
+    return wanted > offer->amount ? wanted - offer->amount : 0;
+}
+
+bool preemption_suffices(const struct need *needs, unsigned count, const struct node_record *n,
+                         uint32_t priority)
+{
+    for (unsigned i = 0; i < count; i++) {
+        const struct offer *offer = offer_find(n, needs[i].quantity);
+
+        if (offer == NULL || needs[i].amount == 0)
+            continue;
+        uint64_t lacking = offer_lacks(offer, needs[i].amount);
+        if (lacking > 0 && (priority == 0 || lacking > victims_use_below(offer, priority)))
             return false;
+    }
     return true;
 }
 
-/* Return whether the node may have groups of a lower priority than `priority`. This is quick but
- * rough: a group with the same value of Priority / 1000 always counts as lower. */
-static bool has_lower(const struct node_record *n, uint32_t priority)
+/* Compute what room `g` will lack on `n`. False if the possible victims below `priority` do not
+ * have that much. */
+static bool sacrifice_begin(struct sacrifice *s, const struct group_record *g,
+                            struct node_record *n, uint32_t priority)
 {
-    for (unsigned i = 0; i <= priority / 1000; i++)
-        if (n->by_thousand[i] > 0)
-            return true;
-    return false;
-}
+    bool counts = g->share.at == n || g->share.toward == n;
 
-static int compare_priority(const void *a, const void *b)
-{
-    const struct group *left = &(*(struct group_record *const *)a)->group;
-    const struct group *right = &(*(struct group_record *const *)b)->group;
-
-    if (left->priority != right->priority)
-        return left->priority < right->priority ? -1 : 1;
-    return left->id < right->id ? -1 : left->id > right->id;
-}
-
-static uint64_t amount_of(const struct group_record *g, const struct quantity *quantity)
-{
-    for (unsigned i = 0; i < g->need_count; i++)
-        if (g->needs[i].quantity == quantity)
-            return g->needs[i].amount;
-    return 0;
-}
-
-/* Compute what room `g` will lack on `n` after the groups that are already being preempted have
- * stopped. */
-static void sacrifice_begin(struct sacrifice *s, const struct group_record *g,
-                            const struct node_record *n)
-{
     *s = (struct sacrifice){.n = n};
     for (unsigned i = 0; i < g->need_count; i++) {
         const struct offer *offer = offer_find(n, g->needs[i].quantity);
-        uint64_t wanted;
 
         if (offer == NULL || g->needs[i].amount == 0)
             continue;
-        wanted = offer->used + g->needs[i].amount;
-        if (g->share.at == n || g->share.toward == n)
-            wanted -= g->needs[i].amount;
-        for (unsigned j = 0; n->giving_way > 0 && j < n->group_count; j++)
-            if (n->groups[j]->share.gives_way)
-                wanted -= amount_of(n->groups[j], g->needs[i].quantity);
-        s->lacking[i] = wanted > offer->amount ? wanted - offer->amount : 0;
-    }
-}
-
-static bool lacks_any(const struct sacrifice *s, const struct group_record *g)
-{
-    for (unsigned i = 0; i < g->need_count; i++)
-        if (s->lacking[i] > 0)
-            return true;
-    return false;
-}
-
-static bool helps(const struct sacrifice *s, const struct group_record *g,
-                  const struct group_record *v)
-{
-    for (unsigned i = 0; i < g->need_count; i++)
-        if (s->lacking[i] > 0 && amount_of(v, g->needs[i].quantity) > 0)
-            return true;
-    return false;
-}
-
-/* Return whether the other victims free enough room without the victim at index `at`. */
-static bool is_needless(const struct sacrifice *s, const struct group_record *g, unsigned at)
-{
-    for (unsigned i = 0; i < g->need_count; i++) {
-        uint64_t freed = 0;
-
-        for (unsigned j = 0; j < s->count; j++)
-            freed += j != at ? amount_of(s->victims[j], g->needs[i].quantity) : 0;
-        if (freed < s->lacking[i])
+        s->lacking[i] = offer_lacks(offer, counts ? 0 : g->needs[i].amount);
+        if (s->lacking[i] > victims_use_below(offer, priority))
             return false;
     }
     return true;
 }
 
-/* Choose victims: add one after the other, lowest priority and oldest first, until there is
- * room. Then drop those that are not needed, highest priority first. */
-static bool sacrifice_find(struct sacrifice *s, const struct group_record *g,
-                           struct group_record **able, unsigned able_count)
+/* Return whether any need of `g` still lacks room if `freed` is freed of each. */
+static bool lacks_any(const struct sacrifice *s, const struct group_record *g,
+                      const uint64_t freed[])
 {
-    struct sacrifice left = *s;
-
-    s->victims = able;
-    for (unsigned i = 0; i < able_count && lacks_any(&left, g); i++) {
-        if (!helps(&left, g, able[i]))
-            continue;
-        for (unsigned j = 0; j < g->need_count; j++) {
-            uint64_t amount = amount_of(able[i], g->needs[j].quantity);
-
-            left.lacking[j] -= amount < left.lacking[j] ? amount : left.lacking[j];
-        }
-        s->victims[s->count++] = able[i];
-    }
-    if (lacks_any(&left, g))
-        return false;
-    for (unsigned at = s->count; at-- > 0;) {
-        if (!is_needless(s, g, at))
-            continue;
-        for (unsigned i = at + 1; i < s->count; i++)
-            s->victims[i - 1] = s->victims[i];
-        s->count--;
-    }
-    for (unsigned i = 0; i < s->count; i++)
-        s->priorities += s->victims[i]->group.priority;
-    return true;
+    for (unsigned i = 0; i < g->need_count; i++)
+        if (s->lacking[i] > freed[i])
+            return true;
+    return false;
 }
 
-/* Find victims on `n`. False if `g` would not fit there even after all groups that may be preempted
- * have stopped. The caller frees s->victims. */
-static bool sacrifice_on(const struct cluster *c, const struct group_record *g,
-                         const struct node_record *n, struct sacrifice *s)
+static bool helps(const struct sacrifice *s, const struct group_record *g, const uint64_t freed[],
+                  const struct group_record *v)
 {
-    struct group_record **able;
-    unsigned count = 0;
-
-    sacrifice_begin(s, g, n);
-    if (lacks_any(s, g) && !has_lower(n, g->group.priority))
-        return false;
-    able = xcalloc(n->group_count + 1, sizeof *able);
-    for (unsigned i = 0; i < n->group_count; i++)
-        if (n->groups[i] != g && may_be_pushed_out(c, n->groups[i], g))
-            able[count++] = n->groups[i];
-    qsort(able, count, sizeof *able, compare_priority);
-    if (sacrifice_find(s, g, able, count))
-        return true;
-    free(able);
+    for (unsigned i = 0; i < g->need_count; i++)
+        if (s->lacking[i] > freed[i] && need_of(v, g->needs[i].quantity) > 0)
+            return true;
     return false;
+}
+
+/* Add what `v` frees of each need of `g`, or take it off again. */
+static void freed_book(uint64_t freed[], const struct group_record *g, const struct group_record *v,
+                       bool add)
+{
+    for (unsigned i = 0; i < g->need_count; i++) {
+        uint64_t amount = need_of(v, g->needs[i].quantity);
+
+        freed[i] += add ? amount : -amount;
+    }
+}
+
+/* Choose victims: add one after the other, lowest priority and oldest first, until there is
+ * room. Then drop those that are not needed, highest priority first. sacrifice_begin() has found
+ * that there are enough. The caller releases s->victims. */
+static void sacrifice_find(struct sacrifice *s, const struct group_record *g)
+{
+    const struct group_list *able = &s->n->victims;
+    uint64_t freed[QUANTITIES_MAX] = {0};
+
+    for (unsigned i = 0; lacks_any(s, g, freed); i++) {
+        assert(i < able->count && able->groups[i]->group.priority < g->group.priority);
+        if (!helps(s, g, freed, able->groups[i]))
+            continue;
+        freed_book(freed, g, able->groups[i], true);
+        group_list_insert(&s->victims, s->victims.count, able->groups[i]);
+    }
+    for (unsigned at = s->victims.count; at-- > 0;) {
+        const struct group_record *v = s->victims.groups[at];
+
+        freed_book(freed, g, v, false);
+        if (lacks_any(s, g, freed)) {
+            freed_book(freed, g, v, true);
+            s->priorities += v->group.priority;
+        } else {
+            group_list_remove(&s->victims, at);
+        }
+    }
 }
 
 static bool is_cheaper(const struct sacrifice *a, const struct sacrifice *b)
 {
-    if (b->n == NULL || a->count != b->count)
-        return b->n == NULL || a->count < b->count;
+    if (b->n == NULL || a->victims.count != b->victims.count)
+        return b->n == NULL || a->victims.count < b->victims.count;
     return a->priorities < b->priorities; /* If equal, keep the first: its node has the lower id. */
+}
+
+/* Return whether nothing but room keeps `g` from `n`, now or when the promises are kept. */
+static bool lacks_only_room(const struct cluster *c, const struct group_record *g,
+                            const struct node_record *n)
+{
+    /* Capacity is the last rule that is checked, so a node that it excludes has passed all other
+     * rules. */
+    enum placement_rule rule = placement_exclusion(c, g, n, &(struct question){0});
+
+    return (rule == PLACEMENT_CAPACITY || rule == PLACEMENT_CHOSEN) &&
+           (c->settings.enforced_anti_affinity == 0 || !promised_to_rival(c, g, n));
+}
+
+/* Find the cheapest victims of all nodes. `best->n` is NULL if no victims would make enough room.
+ * The caller releases best->victims. */
+static void sacrifice_choose(const struct cluster *c, const struct group_record *g,
+                             struct sacrifice *best)
+{
+    struct sacrifice s;
+
+    *best = (struct sacrifice){0};
+    for (unsigned i = 0; i < c->node_count && (best->n == NULL || best->victims.count > 0); i++) {
+        if (!sacrifice_begin(&s, g, c->nodes[i], preempts_below(c, g)) ||
+            !lacks_only_room(c, g, c->nodes[i]))
+            continue;
+        sacrifice_find(&s, g);
+        if (is_cheaper(&s, best)) {
+            group_list_release(&best->victims);
+            *best = s;
+        } else {
+            group_list_release(&s.victims);
+        }
+    }
 }
 
 static void push_out(struct cluster *c, struct group_record *v)
@@ -186,33 +181,49 @@ static void push_out(struct cluster *c, struct group_record *v)
     account_update(c, v);
 }
 
+static bool preempt(struct cluster *c, struct group_record *g, unsigned promises_max)
+{
+    struct sacrifice best;
+    bool promises;
+
+    victims_renew(c);
+    if (c->effort.cut_off || preempts_below(c, g) <= victims_lowest_priority(c) ||
+        (g->promised_on == NULL && c->promised.count >= promises_max))
+        return false;
+    promise_end(c, g);
+    sacrifice_choose(c, g, &best);
+    if (best.n == NULL)
+        return false;
+    /* A group that has a place on the node counts there already. */
+    promises = c->level >= OWN_VICTIMS_LEVEL && g->share.at != best.n &&
+               (best.victims.count > 0 || (c->promising & node_bit(best.n)) != 0);
+    for (unsigned i = 0; i < best.victims.count; i++)
+        push_out(c, best.victims.groups[i]);
+    group_list_release(&best.victims);
+    if (promises)
+        promise_make(c, g, best.n);
+    return true;
+}
+
 bool preempt_for(struct cluster *c, struct group_record *g)
 {
-    struct question anywhere = {0};
-    struct sacrifice best = {0}, s;
-    struct judging j;
+    return preempt(c, g, PROMISES_MAX);
+}
 
-    if (g->group.priority < c->settings.preemptor_priority)
-        return false;
-    judge_begin(&j, c, g, &anywhere);
-    for (unsigned i = 0; i < c->node_count; i++) {
-        /* Capacity is the last rule that is checked, so a node that it excludes has passed all
-         * other rules. */
-        if (j.nodes[i].rule != PLACEMENT_CAPACITY && j.nodes[i].rule != PLACEMENT_CHOSEN)
-            continue;
-        if (!sacrifice_on(c, g, c->nodes[i], &s))
-            continue;
-        if (is_cheaper(&s, &best)) {
-            free(best.victims);
-            best = s;
-        } else {
-            free(s.victims);
-        }
-    }
-    for (unsigned i = 0; i < best.count; i++)
-        push_out(c, best.victims[i]);
-    free(best.victims);
-    return best.n != NULL;
+void preempt_for_queued(struct cluster *c, struct group_record *g)
+{
+    preempt(c, g, QUEUED_PROMISES_MAX);
+}
+
+bool preemption_is_due(const struct cluster *c, const struct group_record *g)
+{
+    struct sacrifice best;
+    bool due;
+
+    sacrifice_choose(c, g, &best);
+    due = best.victims.count > 0;
+    group_list_release(&best.victims);
+    return due;
 }
 
 bool preempted_wait(struct cluster *c, struct group_record *g)

@@ -4,15 +4,34 @@
  * Victims, the groups that are taken offline, stop by an ordinary operation. Until all victims on a
  * node are offline, the node takes no other group that needs room (need_lacking()), so that the
  * freed room adds up. Then the queue is served, the highest priority first. Nothing else is
- * remembered: if another group of higher priority takes the room first, preemption begins again. */
+ * remembered: if another group of higher priority takes the room first, preemption begins again.
+ *
+ * Groups that lack room in the same command get their own victims (promise.h), which stop side by
+ * side. In later commands, a group that the coming room would hold chooses none: it waits until the
+ * victims are offline. So a steady flow of new victims cannot keep a node closed. */
 #ifndef HOLDFAST_GROUPMGR_RULES_PREEMPT_H
 #define HOLDFAST_GROUPMGR_RULES_PREEMPT_H
 
 #include "groupmgr/state/record.h"
 
+/* Limits on the groups that have a promise at once. They all start in the command that reports
+ * their last victim's end, which is why the queue takes small portions. The groups of a lost node
+ * are more urgent. */
+enum { PROMISES_MAX = 256, QUEUED_PROMISES_MAX = 8 };
+
 /* Take groups of lower priority offline so that `g` can go to some node; false if that would not
- * help. The groups taken offline wait for room in the queue. */
+ * help, or not now. The groups taken offline wait for room in the queue. */
 bool preempt_for(struct cluster *c, struct group_record *g);
+/* As preempt_for(), at the turn of `g` in the queue. */
+void preempt_for_queued(struct cluster *c, struct group_record *g);
+/* Return whether preempt_for() would take a group offline. Only for checks between commands. */
+bool preemption_is_due(const struct cluster *c, const struct group_record *g);
+/* Get the priority that all victims of `g` must be below; 0 if `g` may not preempt. */
+uint32_t preempts_below(const struct cluster *c, const struct group_record *g);
+/* Return whether these needs of a group that has no place on `n` would fit there, if the possible
+ * victims below `priority` stopped besides those that are stopping. Needs victims_renew(). */
+bool preemption_suffices(const struct need *needs, unsigned count, const struct node_record *n,
+                         uint32_t priority);
 /* If `g` was preempted and is offline now, queue it to wait for room. True if the wait has
  * begun. */
 bool preempted_wait(struct cluster *c, struct group_record *g);

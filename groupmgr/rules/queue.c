@@ -6,6 +6,7 @@
 #include "groupmgr/rules/cold_start.h"
 #include "groupmgr/rules/dependency_order.h"
 #include "groupmgr/rules/preempt.h"
+#include "groupmgr/rules/queue_sleep.h"
 #include "groupmgr/rules/target.h"
 #include "groupmgr/rules/transfer.h"
 #include "groupmgr/state/digest.h"
@@ -155,29 +156,50 @@ static bool queue_keep(struct cluster *c, struct group_record *g, enum cause wai
     return false;
 }
 
-bool queue_try(struct cluster *c, struct group_record *g)
+/* Get what the queued operation has to wait for. If that is nothing, it is to be dropped with
+ * `*ret_code` if `ret->host` is NULL, and else to begin there. */
+static enum cause queue_judge(struct cluster *c, struct group_record *g, struct decision *ret,
+                              uint32_t *ret_code)
 {
     const struct operation *op = &g->group.operation;
+    uint32_t code;
+
+    c->queue.tries++;
+    if (group_has_pending(g))
+        return CAUSE_WAITS_FOR_PENDING;
+    code = queue_target(c, g, ret);
+    if (code != 0 && !queue_is_vain(c, op, code))
+        return queue_wait(code);
+    if (code != 0 || (op->kind == OPERATION_MOVE && ret->host == g->owner))
+        ret->host = NULL;
+    else if (group_locked(g) != NULL)
+        return CAUSE_WAITS_FOR_LOCK;
+    *ret_code = code;
+    return CAUSE_NONE;
+}
+
+enum cause queue_obstacle(struct cluster *c, struct group_record *g)
+{
     struct decision d;
     uint32_t code;
 
-    if (!op->queued)
+    return queue_judge(c, g, &d, &code);
+}
+
+bool queue_try(struct cluster *c, struct group_record *g)
+{
+    struct decision d;
+    uint32_t code = 0;
+    enum cause wait;
+
+    if (!g->group.operation.queued || c->effort.cut_off)
         return false;
-    if (group_has_pending(g))
-        return queue_keep(c, g, CAUSE_WAITS_FOR_PENDING);
-    code = queue_target(c, g, &d);
-    if (queue_is_vain(c, op, code))
-        return queue_end(c, g, code);
-    if (code != 0) {
-        if (queue_wait(code) == CAUSE_WAITS_FOR_CAPACITY && op->kind != OPERATION_MOVE)
-            preempt_for(c, g);
-        return queue_keep(c, g, queue_wait(code));
-    }
-    if (op->kind == OPERATION_MOVE && d.host == g->owner)
-        return queue_end(c, g, 0);
-    if (group_locked(g) != NULL)
-        return queue_keep(c, g, CAUSE_WAITS_FOR_LOCK);
-    return queue_begin(c, g, &d);
+    wait = queue_judge(c, g, &d, &code);
+    if (wait == CAUSE_NONE)
+        return d.host != NULL ? queue_begin(c, g, &d) : queue_end(c, g, code);
+    if (wait == CAUSE_WAITS_FOR_CAPACITY && g->group.operation.kind != OPERATION_MOVE)
+        preempt_for_queued(c, g);
+    return queue_keep(c, g, wait);
 }
 
 /* Go on with a queued operation of `g`, unless it waits for room. Room is given out only in the
@@ -190,55 +212,62 @@ bool queue_go_on(struct cluster *c, struct group_record *g)
 
 /* --------------------------------------------------------------- whole queue */
 
-static int queue_compare(const void *a, const void *b)
-{
-    const struct group *left = &(*(struct group_record *const *)a)->group;
-    const struct group *right = &(*(struct group_record *const *)b)->group;
-    bool left_high = left->operation.kind == OPERATION_MOVE &&
-                     (left->operation.flags & GROUP_MOVE_HIGH_PRIORITY_START) != 0;
-    bool right_high = right->operation.kind == OPERATION_MOVE &&
-                      (right->operation.flags & GROUP_MOVE_HIGH_PRIORITY_START) != 0;
+struct turn {
+    struct queue_rank rank;
+    struct group_record *group;
+};
 
-    if (left_high != right_high)
-        return left_high ? -1 : 1;
-    if (left->priority != right->priority)
-        return left->priority > right->priority ? -1 : 1;
-    if (left->operation.id != right->operation.id)
-        return left->operation.id < right->operation.id ? -1 : 1;
-    return left->id < right->id ? -1 : left->id > right->id;
+static int turn_compare(const void *a, const void *b)
+{
+    return queue_rank_compare(&((const struct turn *)a)->rank, &((const struct turn *)b)->rank);
 }
 
-/* Queued groups in the order in which they begin; the caller frees the array. The list itself is
- * not sorted, since priorities change while groups wait. */
-static struct group_record **queue_sorted(struct cluster *c, unsigned *ret_count)
+/* Get the groups that are awake, in the order in which they begin; the caller frees the array. */
+static struct turn *awake_sorted(struct cluster *c, unsigned *ret_count)
 {
-    struct group_record **groups;
+    struct turn *turns = xcalloc(c->queue.count - c->queue.asleep + 1, sizeof *turns);
+    struct group_record *g;
     unsigned count = 0;
 
-    for (struct queue_link *l = c->queue.next; l != &c->queue; l = l->next)
-        count++;
-    groups = xcalloc(count + 1, sizeof(struct group_record *));
+    while (c->queue.restless != NULL) /* After this try they may be able to sleep. */
+        queue_note_group(c->queue.restless);
+    DL_FOREACH2(c->queue.changed, g, waiter.next)
+    {
+        turns[count++] = (struct turn){queue_rank_of(g), g};
+    }
+    qsort(turns, count, sizeof *turns, turn_compare);
     *ret_count = count;
-    count = 0;
-    for (struct queue_link *l = c->queue.next; l != &c->queue; l = l->next)
-        groups[count++] = queue_group(l);
-    qsort(groups, count, sizeof(struct group_record *), queue_compare);
-    return groups;
+    return turns;
 }
 
+/* A group that begins may take room that the next one waits for, so settle it at once. */
+static void turn_take(struct cluster *c, struct group_record *g)
+{
+    if (!group_awaits_hold(c, g) && queue_try(c, g))
+        group_settle(c, g);
+}
+
+/* The result is that of trying every queued group in order. That relies on a try changing no other
+ * queued group: a victim has no operation. */
 void queue_run(struct cluster *c)
 {
+    struct sleeper_walk walk;
+    struct group_record *g;
+    struct turn *awake;
     unsigned count;
-    struct group_record **groups;
 
     if (!c->queue_woken)
         return;
     c->queue_woken = false;
     c->queue_runs++;
-    groups = queue_sorted(c, &count);
-    /* A group that begins may take room that the next one waits for, so settle it first. */
-    for (unsigned i = 0; i < count; i++)
-        if (!group_awaits_hold(c, groups[i]) && queue_try(c, groups[i]))
-            group_settle(c, groups[i]);
-    free(groups);
+    walk = sleepers_walk(c);
+    awake = awake_sorted(c, &count);
+    for (unsigned i = 0; i <= count; i++) {
+        while ((g = sleepers_next(c, &walk, i < count ? &awake[i].rank : NULL)) != NULL)
+            turn_take(c, g);
+        if (i < count)
+            turn_take(c, awake[i].group);
+    }
+    free(awake);
+    queue_sleep(c);
 }

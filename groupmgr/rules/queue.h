@@ -16,6 +16,9 @@ void queue_run(struct cluster *c);
  * for room is left alone. True if the operation has begun or was dropped. */
 bool queue_go_on(struct cluster *c, struct group_record *g);
 bool queue_try(struct cluster *c, struct group_record *g);
+/* Get what the queued operation of `g` has to wait for now; CAUSE_NONE if a try would begin or drop
+ * it. Changes nothing. */
+enum cause queue_obstacle(struct cluster *c, struct group_record *g);
 /* Queue the operation that the caller has stored in group.next: it waits until the running one
  * ends. */
 void queue_put_next(struct cluster *c, struct group_record *g);

@@ -8,6 +8,7 @@
 #include "groupmgr/state/capacity.h"
 #include "groupmgr/state/level.h"
 #include "groupmgr/state/predicates.h"
+#include "groupmgr/state/promise.h"
 #include "groupmgr/state/waiting.h"
 
 bool group_is_wanted(const struct group_record *g)
@@ -48,9 +49,8 @@ static bool has_place(const struct group_record *g)
 static struct share share_now(const struct group_record *g)
 {
     const struct operation *op = &g->group.operation;
-    struct share share = {.thousand = g->group.priority / 1000};
+    struct share share = {0};
 
-    assert(share.thousand < PRIORITY_THOUSANDS);
     if (g->owner == NULL || !has_place(g))
         return share;
     share.at = g->owner;
@@ -63,8 +63,7 @@ static struct share share_now(const struct group_record *g)
 
 static bool share_equal(const struct share *a, const struct share *b)
 {
-    return a->at == b->at && a->toward == b->toward && a->gives_way == b->gives_way &&
-           (a->at == NULL || a->thousand == b->thousand);
+    return a->at == b->at && a->toward == b->toward && a->gives_way == b->gives_way;
 }
 
 static void share_book(const struct group_record *g, bool add)
@@ -79,11 +78,10 @@ static void share_book(const struct group_record *g, bool add)
         class_list_count(&g->apart, places[i], add ? 1 : -1);
         class_list_count(&g->together, places[i], add ? 1 : -1);
         needs_book(g, places[i], add);
+        queue_note_place(g->cluster, g, places[i]);
     }
     if (share->at != NULL) {
-        share->at->by_thousand[share->thousand] += by;
         share->at->giving_way += share->gives_way ? by : 0;
-        assert(share->at->by_thousand[share->thousand] <= GROUPS_MAX);
         assert(share->at->giving_way <= GROUPS_MAX);
     }
     if (share->toward != NULL) {
@@ -116,6 +114,10 @@ static void share_set(struct cluster *c, struct group_record *g, struct share ne
     share_book(g, false);
     g->share = next;
     share_book(g, true);
+    victim_note(c, g);
+    queue_note_group(g);
+    if (next.at != NULL)
+        promise_end(c, g);
     if (matters && (leaves || (last.gives_way && !next.gives_way)))
         room_freed(c);
 }
@@ -130,23 +132,37 @@ void account_update(struct cluster *c, struct group_record *g)
 
 void account_claim(struct cluster *c, struct group_record *g)
 {
-    struct share next = {.at = g->owner, .thousand = g->group.priority / 1000};
+    struct share next = {.at = g->owner};
 
     if (!share_equal(&g->share, &next))
         share_set(c, g, next);
 }
 
+/* Take the group out of all books that depend on its classes and needs. */
+static void group_unbook(struct cluster *c, struct group_record *g)
+{
+    share_set(c, g, (struct share){0});
+    victim_forget(c, g);
+    promise_end(c, g);
+}
+
 void group_configured(struct cluster *c, struct group_record *g)
 {
-    struct share none = {0};
-
-    /* The share was booked by the old lists of classes and needs: remove the booking before the
-     * lists change. */
-    if (g->share.at != NULL)
-        share_set(c, g, none);
-    class_list_set(&c->apart, &g->apart, &g->group.anti_affinity);
-    class_list_set(&c->together, &g->together, &g->group.affinity);
-    needs_set(c, g, &g->group.needs);
+    if (class_list_equals(&c->apart, &g->apart, &g->group.anti_affinity) &&
+        class_list_equals(&c->together, &g->together, &g->group.affinity) &&
+        needs_equal(c, g, &g->group.needs)) {
+        /* The accounts stay as they are, which spares the queue a check of all its groups. Waiting
+         * groups are still tried, since the new Priority may allow preemption. */
+        if (g->share.at != NULL && (g->need_count > 0 || g->apart.count > 0))
+            room_freed(c);
+        victim_note(c, g);
+        queue_note_group(g);
+    } else {
+        group_unbook(c, g);
+        class_list_set(&c->apart, &g->apart, &g->group.anti_affinity);
+        class_list_set(&c->together, &g->together, &g->group.affinity);
+        needs_set(c, g, &g->group.needs);
+    }
     account_update(c, g);
 }
 
@@ -160,9 +176,8 @@ void node_configured(struct cluster *c, struct node_record *n)
 void account_forget_group(struct cluster *c, struct group_record *g)
 {
     const struct strings none = {NULL, 0};
-    struct share nowhere = {0};
 
-    share_set(c, g, nowhere);
+    group_unbook(c, g);
     class_list_set(&c->apart, &g->apart, &none);
     class_list_set(&c->together, &g->together, &none);
     needs_set(c, g, &none);
@@ -177,7 +192,8 @@ void account_forget_node(struct cluster *c, struct node_record *n)
      * Nodes are rarely removed, so walking all groups is acceptable. */
     if (n->arriving > 0)
         DL_FOREACH(c->groups, g) account_update(c, g);
-    assert(n->arriving == 0 && n->giving_way == 0);
+    victims_renew(c);
+    assert(n->arriving == 0 && n->giving_way == 0 && n->victims.count == 0);
     offers_set(c, n, &none);
 }
 
@@ -186,6 +202,7 @@ void account_release(struct cluster *c)
     classes_release(&c->apart);
     classes_release(&c->together);
     quantities_release(c);
+    group_list_release(&c->promised);
 }
 
 /* ---------------------------------------------------------------- recount */
@@ -206,20 +223,16 @@ static const char *shares_fault(const struct cluster *c)
 
 static const char *node_fault(const struct cluster *c, const struct node_record *n)
 {
-    unsigned arriving = 0, giving_way = 0, by_thousand[PRIORITY_THOUSANDS] = {0};
+    unsigned arriving = 0, giving_way = 0;
     const struct group_record *g;
 
     DL_FOREACH(c->groups, g)
     {
         arriving += g->share.toward == n;
         giving_way += g->share.at == n && g->share.gives_way;
-        by_thousand[g->group.priority / 1000] += g->share.at == n;
     }
     if (arriving != n->arriving || giving_way != n->giving_way)
         return "a node knows who arrives and who gives way";
-    for (unsigned i = 0; i < PRIORITY_THOUSANDS; i++)
-        if (by_thousand[i] != n->by_thousand[i])
-            return "a node knows the priorities of what counts on it";
     return NULL;
 }
 
@@ -231,5 +244,7 @@ const char *account_fault(const struct cluster *c)
         fault = node_fault(c, c->nodes[i]);
     if (fault == NULL)
         fault = classes_fault(c);
+    if (fault == NULL)
+        fault = victims_fault(c);
     return fault != NULL ? fault : capacity_fault(c);
 }

@@ -56,6 +56,9 @@ struct offer {
     struct quantity *quantity;
     uint64_t amount;
     uint64_t used; /* By groups with a place there; may exceed an `amount` that was set later. */
+    uint64_t leaving;  /* The part of `used` of the groups that are being preempted. */
+    uint64_t promised; /* promise.h */
+    struct priority_sums *of_victims; /* victims.h; owned. */
 };
 
 /* The nodes on which a group has a place. */
@@ -63,7 +66,6 @@ struct share {
     struct node_record *at;     /* The owner; NULL: the group has no place. */
     struct node_record *toward; /* Target of the operation that runs; NULL: none. */
     bool gives_way;             /* The group goes offline for one of higher priority. */
-    unsigned thousand;          /* Priority / 1000 when this was booked. */
 };
 
 /* ------------------------------------------------------------- account.c */

@@ -63,6 +63,20 @@ void class_list_set(struct affinity_class **table, struct class_list *list,
     free(last.items);
 }
 
+bool class_list_equals(struct affinity_class **table, const struct class_list *list,
+                       const struct strings *names)
+{
+    struct class_list named = {0};
+    bool equal;
+
+    class_list_set(table, &named, names);
+    equal = named.count == list->count;
+    for (unsigned i = 0; equal && i < list->count; i++)
+        equal = named.items[i] == list->items[i];
+    class_list_set(table, &named, &(struct strings){0});
+    return equal;
+}
+
 void class_list_count(const struct class_list *list, const struct node_record *n, int by)
 {
     for (unsigned i = 0; i < list->count; i++) {

@@ -7,6 +7,9 @@
 /* Set `list` to the classes that `names` holds. The classes live in `table`. */
 void class_list_set(struct affinity_class **table, struct class_list *list,
                     const struct strings *names);
+/* Return whether class_list_set() would leave `list` as it is. */
+bool class_list_equals(struct affinity_class **table, const struct class_list *list,
+                       const struct strings *names);
 void class_list_count(const struct class_list *list, const struct node_record *n, int by);
 /* Count the groups on `n`, other than `g`, that have a class in `list`. `list` must be one of the
  * class lists of `g`. A group that has two of these classes counts twice. */

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "groupmgr/state/common_property.h"
+#include "groupmgr/state/promise.h"
 
 /* ------------------------------------------------------------- quantities */
 
@@ -82,12 +83,27 @@ void needs_set(struct cluster *c, struct group_record *g, const struct strings *
     free(last);
 }
 
-struct offer *offer_find(const struct node_record *n, const struct quantity *quantity)
+bool needs_equal(struct cluster *c, const struct group_record *g, const struct strings *list)
 {
-    for (unsigned i = 0; i < n->offer_count; i++)
-        if (n->offers[i].quantity == quantity)
-            return &n->offers[i];
-    return NULL;
+    struct need *needs;
+    unsigned count = quantities_read(c, list, &needs);
+    bool equal = count == g->need_count;
+
+    for (unsigned i = 0; i < count; i++) {
+        equal = equal && needs[i].quantity == g->needs[i].quantity &&
+                needs[i].amount == g->needs[i].amount;
+        quantity_drop(c, needs[i].quantity);
+    }
+    free(needs);
+    return equal;
+}
+
+uint64_t need_of(const struct group_record *g, const struct quantity *quantity)
+{
+    for (unsigned i = 0; i < g->need_count; i++)
+        if (g->needs[i].quantity == quantity)
+            return g->needs[i].amount;
+    return 0;
 }
 
 void needs_book(const struct group_record *g, struct node_record *n, bool add)
@@ -99,6 +115,8 @@ void needs_book(const struct group_record *g, struct node_record *n, bool add)
             continue;
         assert(add || offer->used >= g->needs[i].amount);
         offer->used += add ? g->needs[i].amount : -g->needs[i].amount;
+        if (g->share.gives_way && g->share.at == n)
+            offer->leaving += add ? g->needs[i].amount : -g->needs[i].amount;
     }
 }
 
@@ -125,28 +143,39 @@ void offers_set(struct cluster *c, struct node_record *n, const struct strings *
     unsigned last_count = n->offer_count;
     struct need *amounts;
 
+    promises_end(c);
     n->offer_count = quantities_read(c, list, &amounts);
     n->offers = xcalloc(n->offer_count + 1, sizeof *n->offers);
     for (unsigned i = 0; i < n->offer_count; i++)
         n->offers[i] = (struct offer){.quantity = amounts[i].quantity, .amount = amounts[i].amount};
-    for (unsigned i = 0; i < last_count; i++)
+    for (unsigned i = 0; i < last_count; i++) {
         quantity_drop(c, last[i].quantity);
+        victims_release_offer(&last[i]);
+    }
     free(amounts);
     free(last);
     offers_recount(c, n);
+    victims_recount(n);
+    queue_note_room(c, n);
+}
+
+void offers_release(struct node_record *n)
+{
+    for (unsigned i = 0; i < n->offer_count; i++)
+        victims_release_offer(&n->offers[i]);
+    free(n->offers);
 }
 
 /* ------------------------------------------------------------------- room */
 
 /* While groups on `n` go offline for a group of higher priority, `n` has no room for any other
  * group: once the room is free, the queue hands it out by priority. */
-unsigned need_lacking(const struct group_record *g, const struct node_record *n)
+static inline unsigned first_lacking(const struct need *needs, unsigned count,
+                                     const struct node_record *n, bool counts)
 {
-    bool counts = g->share.at == n || g->share.toward == n;
-
-    for (unsigned i = 0; i < g->need_count; i++) {
-        const struct offer *offer = offer_find(n, g->needs[i].quantity);
-        uint64_t amount = g->needs[i].amount, others;
+    for (unsigned i = 0; i < count; i++) {
+        const struct offer *offer = offer_find(n, needs[i].quantity);
+        uint64_t amount = needs[i].amount, others;
 
         if (offer == NULL || amount == 0)
             continue;
@@ -155,7 +184,26 @@ unsigned need_lacking(const struct group_record *g, const struct node_record *n)
         if (others + amount > offer->amount || (!counts && n->giving_way > 0))
             return i;
     }
-    return g->need_count;
+    return count;
+}
+
+unsigned need_lacking(const struct group_record *g, const struct node_record *n)
+{
+    return first_lacking(g->needs, g->need_count, n, g->share.at == n || g->share.toward == n);
+}
+
+bool needs_fit(const struct need *needs, unsigned count, const struct node_record *n)
+{
+    return first_lacking(needs, count, n, false) == count;
+}
+
+uint64_t room_for(const struct quantity *quantity, const struct node_record *n)
+{
+    const struct offer *offer = offer_find(n, quantity);
+
+    if (offer == NULL)
+        return UINT64_MAX;
+    return n->giving_way > 0 || offer->used > offer->amount ? 0 : offer->amount - offer->used;
 }
 
 /* ---------------------------------------------------------------- recount */
@@ -164,7 +212,7 @@ static const char *offers_fault(const struct cluster *c, const struct node_recor
 {
     for (unsigned i = 0; i < n->offer_count; i++) {
         const struct group_record *g;
-        uint64_t used = 0;
+        uint64_t used = 0, leaving = 0;
 
         DL_FOREACH(c->groups, g)
         {
@@ -172,8 +220,10 @@ static const char *offers_fault(const struct cluster *c, const struct node_recor
                 if (g->needs[j].quantity == n->offers[i].quantity &&
                     (g->share.at == n || g->share.toward == n))
                     used += g->needs[j].amount;
+            if (g->share.at == n && g->share.gives_way)
+                leaving += need_of(g, n->offers[i].quantity);
         }
-        if (used != n->offers[i].used)
+        if (used != n->offers[i].used || leaving != n->offers[i].leaving)
             return "a node knows how much of its capacities is used";
     }
     return NULL;

@@ -20,7 +20,6 @@ struct cluster *cluster_new(void)
     c->epoch = 1;
     c->node_changes = 1; /* 0 means "never" in struct agenda_place. */
     commons_preset(OBJECT_CLUSTER, &c->settings);
-    c->queue.prev = c->queue.next = &c->queue;
     registry_init(c);
     timer_init(&c->forming, TIMER_FORMING, 0, c, &c->forming_until_ms);
     return c;

@@ -84,15 +84,22 @@ static uint64_t *tracked_sum(struct cluster *c, const struct tracked *t)
     return t->kind == TRACKED_SESSION ? &c->sessions_sum : &c->objects_sum;
 }
 
-/* Note the change for the drains and failbacks that depend on the object. */
+static void group_note_change(struct cluster *c, struct group_record *g)
+{
+    agenda_note_group(c, g);
+    victim_note(c, g);
+    queue_note_group(g);
+}
+
+/* Note the change for all that is derived from the object. */
 static void tracked_note(struct cluster *c, struct tracked *t)
 {
     if (t->kind == TRACKED_NODE)
         agenda_note_nodes(c);
     else if (t->kind == TRACKED_GROUP)
-        agenda_note_group(c, (struct group_record *)RECORD_OF(t, group_record));
+        group_note_change(c, (struct group_record *)RECORD_OF(t, group_record));
     else if (t->kind == TRACKED_RESOURCE)
-        agenda_note_group(c, group_record(RECORD_OF(t, resource_record)->resource.group));
+        group_note_change(c, group_record(RECORD_OF(t, resource_record)->resource.group));
 }
 
 /* Mark the object's digest as out of date. */

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "groupmgr/state/affinity.h"
+#include "groupmgr/state/capacity.h"
 #include "groupmgr/state/common_property.h"
 #include "groupmgr/state/digest.h"
 #include "groupmgr/state/event.h"
@@ -93,7 +94,8 @@ static void node_free(struct cluster *c, struct node_record *n)
     group_list_release(&n->preferring);
     group_list_release(&n->drained);
     agenda_release(&n->agenda);
-    free(n->offers);
+    offers_release(n);
+    group_list_release(&n->victims);
     free(n);
 }
 
@@ -202,6 +204,15 @@ static void group_set_remove(struct group_list *set, struct group_record *g)
 
     if (at < set->count && set->groups[at] == g)
         group_list_remove(set, at);
+}
+
+void group_set_state(struct cluster *c, struct group_record *g, enum group_state state)
+{
+    if (g->group.state == GROUP_FAILED)
+        group_set_remove(&c->failed, g);
+    g->group.state = state;
+    if (state == GROUP_FAILED)
+        group_set_add(&c->failed, g);
 }
 
 void group_unindex(struct cluster *c, struct group_record *g)
@@ -516,6 +527,8 @@ void records_release(struct cluster *c)
     for (unsigned i = 0; i < c->node_count; i++)
         node_free(c, c->nodes[i]);
     group_list_release(&c->wishes);
+    group_list_release(&c->failed);
+    queue_release(c);
     account_release(c);
     free(c->timers.heap);
 }

@@ -21,6 +21,9 @@
 
 #include "groupmgr/state/account.h"
 #include "groupmgr/state/agenda.h"
+#include "groupmgr/state/effort.h"
+#include "groupmgr/state/victims.h"
+#include "groupmgr/state/waiting.h"
 
 /* A part of the state with a digest of its own, see digest.c. */
 struct tracked {
@@ -48,21 +51,15 @@ struct node_record {
     unsigned rack_slot;
     struct offer *offers; /* Its Capacities. */
     unsigned offer_count;
-    unsigned arriving;                        /* Groups on their way to it. */
-    unsigned giving_way;                      /* Groups on it that are being preempted. */
-    unsigned by_thousand[PRIORITY_THOUSANDS]; /* Groups with a place on it, by Priority / 1000. */
-};
-
-/* Links the groups whose operation is queued into a ring, in no order. The ring
- * begins with cluster.queue. A link outside the ring is all NULL. */
-struct queue_link {
-    struct queue_link *prev, *next;
+    unsigned arriving;         /* Groups on their way to it. */
+    unsigned giving_way;       /* Groups on it that are being preempted. */
+    struct group_list victims; /* victims.h; the lowest Priority first, then by id. */
 };
 
 struct group_record {
     struct group group;
     struct tracked tracked;
-    struct queue_link queue;
+    struct waiter waiter;
     uint64_t shown_operation; /* Operation that still needs an event for its end; 0: none. */
     uint32_t ended_code;      /* Code of the operation that ended, until an event reports it. */
     const struct authorship *ended_by; /* `by` of the operation that ended, */
@@ -77,7 +74,10 @@ struct group_record {
     struct need *needs;
     unsigned need_count;
     struct share share; /* Nodes on which it has a place: account.h. */
+    struct victim victim;
+    struct node_record *promised_on; /* promise.h; NULL: it has no promise. */
     struct agenda_place agenda;
+    struct group_effort effort;
     enum cause touched_cause; /* Why the group was last touched. */
     bool touched;             /* To be settled before the command ends. */
     struct group_record *next_touched;
@@ -209,7 +209,7 @@ struct cluster {
     struct group_record *groups; /* In order of creation. */
     struct group_record *groups_by_id, *groups_by_name;
     unsigned group_count;
-    unsigned failed_count;      /* Groups whose state is Failed. */
+    struct group_list failed;   /* Groups whose state is Failed, by id. */
     struct group_list wishes;   /* Groups with a failback planned, by id: see group_index(). */
     struct group_record *noted; /* Groups that have changed: agenda.h. */
     uint64_t node_changes, node_changes_seen; /* Changes of nodes, and those seen by agendas. */
@@ -238,11 +238,15 @@ struct cluster {
 
     struct affinity_class *apart, *together; /* account.h */
     struct quantity *quantities;
+    struct group_record *noted_victims; /* victims.h */
+    struct group_list promised;         /* Groups that have a promise: promise.h. */
+    uint64_t promising;                 /* Nodes on which room was promised since promises_end(). */
     bool room_freed;          /* The present command has freed room. Never set between commands. */
     uint64_t placement_steps; /* Steps of all placements so far, to measure their cost. */
 
     struct timers timers;
-    struct queue_link queue;
+    struct effort effort;
+    struct queue queue;
     bool queue_woken; /* Never set between commands. */
     unsigned queue_runs; /* How often the present command has run the queue. */
     struct group_record *touched, *touched_last;
@@ -259,6 +263,12 @@ struct cluster {
 static inline struct node_record *node_record(const struct node *n)
 {
     return (struct node_record *)n;
+}
+
+/* Get the set that has only `n`: waiting.h. */
+static inline uint64_t node_bit(const struct node_record *n)
+{
+    return UINT64_C(1) << n->slot;
 }
 
 static inline struct group_record *group_record(const struct group *g)
@@ -313,6 +323,8 @@ void group_index(struct cluster *c, struct group_record *g);
 /* Set `drained_from` and update only the `drained` index: this field may change for thousands of
  * groups at once. */
 void group_set_drained_from(struct cluster *c, struct group_record *g, uint32_t n);
+/* Set the state of `g`, and update the cluster's `failed`. */
+void group_set_state(struct cluster *c, struct group_record *g, enum group_state state);
 bool group_set_has(const struct group_list *set, const struct group_record *g);
 /* Free all objects and sessions, in one sweep. */
 void records_release(struct cluster *c);

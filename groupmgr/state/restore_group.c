@@ -139,7 +139,7 @@ bool group_read(struct cluster *c, const struct value *v)
     /* Older builds wrote Offline here, whatever the level. */
     if (group->ending_ms != 0 && c->level >= ENDING_SHOWN_LEVEL)
         group->state = GROUP_PENDING;
-    c->failed_count += group->state == GROUP_FAILED;
+    group_set_state(c, g, group->state);
     commons_read(OBJECT_GROUP, group, &r);
     if (!preferred_read(c, &r, group) || !fields_end(&r))
         return false;

@@ -95,6 +95,9 @@ static void timer_touch(struct cluster *c, const struct timer *t)
     }
 }
 
+/* Delay of a timer that would fall due at once, after the rules were cut off: effort.h. */
+enum { CUT_OFF_MS = 60 * 1000 };
+
 void timer_set(struct cluster *c, struct timer *t, uint64_t at_ms)
 {
     /* Most calls clear a timer that is not set, and thousands of such calls come at once. Return
@@ -102,6 +105,9 @@ void timer_set(struct cluster *c, struct timer *t, uint64_t at_ms)
     if (at_ms == 0 && t->slot == 0)
         return;
     assert((*t->at_ms != 0) == (t->slot != 0));
+    if (c->effort.cut_off && at_ms != 0 && at_ms <= c->now_ms &&
+        c->now_ms < UINT64_MAX - CUT_OFF_MS)
+        at_ms = c->now_ms + CUT_OFF_MS;
     if (*t->at_ms == at_ms)
         return;
     if (t->slot != 0)

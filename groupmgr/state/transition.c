@@ -392,8 +392,7 @@ void group_update_state(struct cluster *c, struct group_record *g)
         return;
     }
     if (next != from) {
-        c->failed_count += (next == GROUP_FAILED) - (unsigned)(from == GROUP_FAILED);
-        g->group.state = next;
+        group_set_state(c, g, next);
         g->group.since_ms = c->now_ms;
         g->group.why = why_now(c, g->touched_cause);
     }
@@ -421,7 +420,7 @@ void operation_clear(struct group_record *g)
 {
     if (g->group.operation.queued)
         queue_unlink(g);
-    assert(g->queue.next == NULL);
+    assert(g->waiter.state == WAITER_NONE);
     g->ended_by = g->group.operation.by;
     g->ended_index = g->cluster->index;
     free(g->group.operation.instructions);

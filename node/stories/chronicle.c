@@ -154,7 +154,7 @@ static void fold(struct chronicle *ch, const struct cluster *c, const struct eve
     const struct folding f = {.chronicle = ch, .cluster = c, .event = e, .number = ++ch->seen};
     bool told = fold_settings(&f) || fold_access(&f) || fold_node(&f) || fold_resource(&f);
 
-    if (e->object == OBJECT_GROUP)
+    if (e->object == OBJECT_GROUP && e->cause != CAUSE_RULES_CUT_OFF)
         fold_group(&f);
     else if (!told)
         fold_note(&f);

@@ -19,6 +19,8 @@ static const struct note {
     {OBJECT_NODE, CAUSE_DISK_ROOM, SIGN_OK, "The disk of @ had room again"},
     {OBJECT_NODE, CAUSE_DAEMON_RESTARTED, SIGN_OK,
      "The daemon of @ was restarted, and its services ran on"},
+    {OBJECT_NODE, CAUSE_RULES_CUT_OFF, SIGN_WARNING, "The cluster's rules were cut off"},
+    {OBJECT_GROUP, CAUSE_RULES_CUT_OFF, SIGN_WARNING, "The cluster's rules were cut off at @"},
     {OBJECT_RESOURCE, CAUSE_MAINTENANCE_BEGUN, SIGN_OFF, "@ was put into maintenance"},
     {OBJECT_RESOURCE, CAUSE_MAINTENANCE_ENDED, SIGN_OK, "The maintenance of @ ended"},
     {OBJECT_RESOURCE, CAUSE_EMBEDDED_FAILURE, SIGN_WARNING, "Something within @ failed"},

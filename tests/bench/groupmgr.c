@@ -1,8 +1,9 @@
 /* What decisions cost when much exists: 64 nodes, 8,000 groups of 5 resources.
  * `make bench-groupmgr` prints a table; with --check it ends with 1 if a figure
- * is over its bound. With --drains, which `make test-all` runs, it only checks that large
- * drains and their failback complete. One thread, no disk, no network: the state machine alone,
- * and the encoding of its snapshot. */
+ * is over its bound; a miss with a long queue always does, and --queue measures only that. With
+ * --drains, which `make test-all` runs, it only checks that large drains and their failback
+ * complete. One thread, no disk, no network: the state machine alone, and the encoding of its
+ * snapshot. */
 #include <malloc.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -396,6 +397,202 @@ static void measure_loss_of_all(struct bench *b)
     cluster_free(all.cluster);
 }
 
+/* ------------------------------------------------------------ a long queue */
+
+enum { RUNNING = GROUPS_MAX / 2, QUEUE_SAMPLES = 200, CALL_US_MAX = 1000, IDLE_CALL_US_MAX = 50 };
+
+/* RUNNING groups fill the nodes, and as many wait. */
+static const struct crowd {
+    const char *name;
+    unsigned nodes;
+    bool mixed;    /* Priorities and needs differ, and no waiting group may preempt. */
+    bool affinity; /* Pairs of groups have an enforced anti-affinity, and all have an affinity. */
+    bool preempts; /* The waiting groups have a higher priority. */
+} crowds[] = {
+    {"equal priorities, 4 nodes", 4, false, false, false},
+    {"mixed priorities and needs, 4 nodes", 4, true, false, false},
+    {"mixed, with affinity, 64 nodes", NODES, true, true, false},
+    {"the queued preempt, 4 nodes", 4, false, false, true},
+    {"the queued preempt, mixed, with affinity, 64 nodes", NODES, true, true, true},
+};
+
+enum crowd_call { ONLINE_AGAIN, SET_AGAIN, OFFLINE, REPORT, ONLINE, SET_PRIORITY, CROWD_CALLS };
+
+struct timings {
+    double us[CROWD_CALLS][8 * QUEUE_SAMPLES];
+    unsigned count[CROWD_CALLS];
+};
+
+static void timing_add(struct timings *t, enum crowd_call kind, double start)
+{
+    double us = (seconds() - start) * 1e6;
+
+    if (t != NULL && t->count[kind] < sizeof t->us[kind] / sizeof us)
+        t->us[kind][t->count[kind]++] = us;
+}
+
+/* Apply a call whose answer depends on the room that there is. */
+static void crowd_apply(struct bench *b, const struct command *cmd, struct timings *t,
+                        enum crowd_call kind)
+{
+    struct reply reply;
+    double start = seconds();
+
+    b->now_ms += STEP_MS;
+    cluster_apply(b->cluster, b->now_ms, cmd, &reply);
+    timing_add(t, kind, start);
+    if (reply.code == 0 || reply.code == ERROR_IO_PENDING ||
+        reply.code == ERROR_CLUSTER_GROUP_QUEUED)
+        return;
+    fprintf(stderr, "%s %s: %u\n", command_kind_name(cmd->kind), cmd->name, reply.code);
+    exit(1);
+}
+
+static struct property text_property(const char *name, char *text)
+{
+    return (struct property){
+        .name = (char *)name, .type = PROPERTY_SZ, .text = text, .text_len = strlen(text)};
+}
+
+static struct property number_property(const char *name, uint32_t number)
+{
+    return (struct property){.name = (char *)name, .type = PROPERTY_DWORD, .dword = number};
+}
+
+static void crowd_add_group(struct bench *b, const struct crowd *crowd, unsigned g)
+{
+    char name[32], needs[32], pair[32], set[32];
+    bool waits = g >= RUNNING;
+    uint32_t priority = crowd->preempts ? (waits ? 2000 : 1000) : 2000;
+
+    if (crowd->mixed)
+        priority += g * 7 % 900 - (waits && !crowd->preempts ? 1000 : 0);
+    group_name(g, name);
+    snprintf(needs, sizeof needs, "memory=%u", crowd->mixed && waits ? 900 + g * 13 % 101 : 1000);
+    snprintf(pair, sizeof pair, "pair-%u", g % RUNNING);
+    snprintf(set, sizeof set, "set-%u", g % 100);
+    struct property properties[] = {
+        number_property("Priority", priority), text_property("Needs", needs),
+        text_property("AntiAffinityClassNames", pair), text_property("AffinityClassNames", set)};
+    apply(b,
+          &(struct command){.kind = COMMAND_GROUP_CREATE,
+                            .name = name,
+                            .settings.properties = {properties, crowd->affinity ? 4 : 2}},
+          0);
+    apply(b,
+          &(struct command){.kind = COMMAND_RESOURCE_CREATE,
+                            .name = name,
+                            .settings = {.group = name, .type = "dummy"}},
+          0);
+    apply(b, &(struct command){.kind = COMMAND_GROUP_ONLINE, .name = name},
+          waits ? ERROR_CLUSTER_GROUP_QUEUED : ERROR_IO_PENDING);
+    settle(b, find_group(b, g));
+}
+
+static void crowd_fill(struct bench *b, const struct crowd *crowd)
+{
+    struct property enforced = number_property("ClusterEnforcedAntiAffinity", 1);
+    char name[32], amount[32];
+
+    add_nodes(b, 1, crowd->nodes);
+    apply(b, &(struct command){.kind = COMMAND_CLUSTER_SET, .settings.properties = {&enforced, 1}},
+          0);
+    snprintf(amount, sizeof amount, "memory=%u", RUNNING / crowd->nodes * 1000);
+    struct property capacities = text_property("Capacities", amount);
+    for (unsigned n = 1; n <= crowd->nodes; n++) {
+        snprintf(name, sizeof name, "node-%02u", n);
+        apply(b,
+              &(struct command){
+                  .kind = COMMAND_NODE_SET, .name = name, .settings.properties = {&capacities, 1}},
+              0);
+    }
+    for (unsigned g = 0; g < 2 * RUNNING; g++)
+        crowd_add_group(b, crowd, g);
+}
+
+/* Report up to `most` pending resources, each in a command of its own. */
+static void crowd_report(struct bench *b, struct timings *t, unsigned most)
+{
+    for (const struct group *g = NULL;
+         most > 0 && (g = cluster_next_group(b->cluster, g)) != NULL;) {
+        if (g->state != GROUP_PENDING)
+            continue;
+        double start = seconds();
+        if (report_one(b, g->resources[0])) {
+            timing_add(t, REPORT, start);
+            most--;
+        }
+    }
+}
+
+/* One call of each kind. The group that goes offline is queued again. */
+static void crowd_sample(struct bench *b, struct timings *t, unsigned sample)
+{
+    const struct group *running = find_group(b, RUNNING - 1 - sample * 7);
+    const struct group *queued = find_group(b, 2 * RUNNING - 1 - sample * 7);
+    struct property same = number_property("Priority", running->priority);
+    struct property other = number_property("Priority", queued->priority + 1);
+    struct command cmd = {.kind = COMMAND_GROUP_ONLINE, .name = running->name};
+    struct command set = {
+        .kind = COMMAND_GROUP_SET, .name = running->name, .settings.properties = {&same, 1}};
+
+    if (running->state == GROUP_ONLINE) {
+        crowd_apply(b, &cmd, t, ONLINE_AGAIN);
+        crowd_apply(b, &set, t, SET_AGAIN);
+        cmd.kind = COMMAND_GROUP_OFFLINE;
+        crowd_apply(b, &cmd, t, OFFLINE);
+        double start = seconds();
+        report_one(b, running->resources[0]);
+        timing_add(t, REPORT, start);
+        cmd.kind = COMMAND_GROUP_ONLINE;
+        crowd_apply(b, &cmd, t, ONLINE);
+    }
+    set.name = queued->name;
+    set.settings.properties.items = &other;
+    crowd_apply(b, &set, t, SET_PRIORITY);
+    crowd_report(b, t, 6);
+}
+
+static int double_compare(const void *a, const void *b)
+{
+    return (*(const double *)a > *(const double *)b) - (*(const double *)a < *(const double *)b);
+}
+
+/* Judge a high percentile, not the slowest call: on a virtual machine, the time of the host's other
+ * work can be counted for any single call. */
+static void measure_queue(struct bench *b)
+{
+    static const char *const calls[CROWD_CALLS] = {
+        [ONLINE_AGAIN] = "  online of a group that is online",
+        [SET_AGAIN] = "  set of a property to the value that it has",
+        [OFFLINE] = "  offline",
+        [REPORT] = "  report: an end that frees room, or a start",
+        [ONLINE] = "  online that finds no room",
+        [SET_PRIORITY] = "  set of the Priority of a queued group"};
+    struct bench judged = {.check = true};
+
+    printf("95th percentile of the calls that change nothing, 99th of the others\n");
+    for (size_t i = 0; i < sizeof crowds / sizeof crowds[0]; i++) {
+        struct bench full = {.cluster = cluster_new(), .now_ms = 1700000000000};
+        struct timings *t = xcalloc(1, sizeof *t);
+
+        printf("4,096 groups run and 4,096 are queued: %s\n", crowds[i].name);
+        crowd_fill(&full, &crowds[i]);
+        for (unsigned sample = 0; sample < QUEUE_SAMPLES; sample++)
+            crowd_sample(&full, t, sample);
+        for (unsigned kind = 0; kind < CROWD_CALLS; kind++) {
+            bool idle = kind <= SET_AGAIN;
+
+            qsort(t->us[kind], t->count[kind], sizeof(double), double_compare);
+            tell(&judged, calls[kind], t->us[kind][t->count[kind] * (idle ? 95 : 99) / 100], "us",
+                 idle ? IDLE_CALL_US_MAX : CALL_US_MAX);
+        }
+        cluster_free(full.cluster);
+        free(t);
+    }
+    b->failed |= judged.failed;
+}
+
 /* A round of cluster.risk takes this for each node, in another thread. */
 static void measure_forecast(struct bench *b)
 {
@@ -495,6 +692,11 @@ int main(int argc, char **argv)
     b.check = argc > 1;
     if (argc > 1 && strcmp(argv[1], "--drains") == 0) {
         measure_drains(&b, 0);
+        cluster_free(b.cluster);
+        return b.failed ? 1 : 0;
+    }
+    measure_queue(&b);
+    if (argc > 1 && strcmp(argv[1], "--queue") == 0) {
         cluster_free(b.cluster);
         return b.failed ? 1 : 0;
     }

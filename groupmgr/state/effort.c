@@ -1,0 +1,76 @@
+#include "groupmgr/state/effort.h"
+
+#include "groupmgr/state/level.h"
+#include "groupmgr/state/transition.h"
+
+/* In a phase that comes to an end, a group takes a few steps, and one for each of its timers. The
+ * bound for one group finds a small circle early, however large the cluster is. Below
+ * PREEMPTED_ONCE_LEVEL, any group may go round a thousand times before queue.c ends that. */
+enum { STEPS_SPARE = 20000, STEPS_OF_OBJECT = 32, ROUNDS_OF_GROUP = 4 };
+
+static uint64_t group_steps_max(const struct group_record *g)
+{
+    return STEPS_SPARE + (uint64_t)STEPS_OF_OBJECT * g->group.resource_count;
+}
+
+static uint64_t steps_max(const struct cluster *c)
+{
+    uint64_t spare = c->level < PREEMPTED_ONCE_LEVEL ? c->group_count + 1 : 4;
+
+    return spare * STEPS_SPARE + (uint64_t)STEPS_OF_OBJECT * (c->group_count + c->resource_count);
+}
+
+static void cut_off(struct effort *e)
+{
+    /* What runs after a cut is needed for a legal state. If even that does not end, stopping is
+     * better than hanging, or than writing snapshots that cannot be read. */
+    assert(!e->cut_off);
+    *e = (struct effort){
+        .period = e->period + 1, .stepped = true, .cut_off = true, .group = e->group};
+}
+
+void effort_step(struct cluster *c, struct group_record *g)
+{
+    struct effort *e = &c->effort;
+
+    e->stepped = true;
+    if (g != NULL && g->effort.period != e->period)
+        g->effort = (struct group_effort){.period = e->period};
+    if (g != NULL && !e->cut_off)
+        e->group = g->group.id;
+    if (++e->steps > steps_max(c) || (g != NULL && ++g->effort.steps > group_steps_max(g)))
+        cut_off(e);
+}
+
+bool effort_round(struct cluster *c)
+{
+    struct effort *e = &c->effort;
+    bool goes_on = !e->cut_off || e->stepped || c->touched != NULL;
+
+    e->stepped = false;
+    if (++e->rounds > STEPS_SPARE + (uint64_t)ROUNDS_OF_GROUP * c->group_count)
+        cut_off(e);
+    return goes_on;
+}
+
+static void cut_record(struct cluster *c)
+{
+    static const char text[] =
+        "The cluster's rules did not come to an end, and were cut off. Queued operations and "
+        "failbacks wait for the next change. This is a fault in Holdfast: please report it.";
+    /* Older builds cannot read a snapshot with an event of the new cause. */
+    enum cause cause = c->level >= CUT_OFF_CAUSE_LEVEL ? CAUSE_RULES_CUT_OFF : CAUSE_NONE;
+    struct group_record *g = find_group(c, c->effort.group);
+
+    if (g != NULL)
+        group_note(c, g, cause, text);
+    else if (c->node_count > 0)
+        node_note(c, c->nodes[0], cause, text);
+}
+
+void effort_end_phase(struct cluster *c)
+{
+    if (c->effort.cut_off)
+        cut_record(c);
+    c->effort = (struct effort){.period = c->effort.period + 1};
+}

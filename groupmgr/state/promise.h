@@ -1,0 +1,21 @@
+/* Room that preemption has promised to a group. When many groups lack room at once, each must get
+ * victims of its own; otherwise all would count on the room of the first victim.
+ *
+ * A promise reserves nothing: it counts only in the choice of further victims. It ends when the
+ * group gets a place, and at the latest with the command, so snapshots need not store it. Private
+ * to groupmgr. */
+#ifndef HOLDFAST_GROUPMGR_STATE_PROMISE_H
+#define HOLDFAST_GROUPMGR_STATE_PROMISE_H
+
+#include "groupmgr/state/record.h"
+
+/* `g` must have no promise. */
+void promise_make(struct cluster *c, struct group_record *g, struct node_record *n);
+/* End the promise to `g`, if it has one. */
+void promise_end(struct cluster *c, struct group_record *g);
+void promises_end(struct cluster *c);
+/* Return whether room on `n` is promised to a group that shares an anti-affinity class with `g`. */
+bool promised_to_rival(const struct cluster *c, const struct group_record *g,
+                       const struct node_record *n);
+
+#endif
