@@ -47,16 +47,6 @@ bool secret_may_show(const char *name)
     return false;
 }
 
-void secret_strike(char *text, const char *secret)
-{
-    size_t len = strlen(secret);
-
-    if (len == 0)
-        return;
-    for (char *at = strstr(text, secret); at != NULL; at = strstr(at + len, secret))
-        memset(at, '*', len);
-}
-
 const char *secret_path(const char *value)
 {
     static const char prefix[] = "file:";
@@ -74,23 +64,8 @@ bool secret_name_is_valid(const char *name, size_t len)
            strspn(name, allowed) >= len;
 }
 
-/* Each byte of the text is marked once, however often the line overlaps itself. */
-static void mark_line(struct secret_marks *m, const char *line, size_t len)
-{
-    for (size_t from = 0, done = 0; m->len - from >= len;) {
-        const char *found = memmem(m->text + from, m->len - from, line, len);
-        size_t at;
-
-        if (found == NULL)
-            return;
-        at = (size_t)(found - m->text);
-        for (done = done > at ? done : at; done < at + len; done++)
-            m->marked[done] = true;
-        from = at + 1;
-    }
-}
-
-void secret_mark(struct secret_marks *m, const char *secret, size_t len)
+void secret_pieces(const char *secret, size_t len,
+                   void (*take)(const char *piece, size_t len, void *data), void *data)
 {
     for (size_t begin = 0, next; begin < len; begin = next + 1) {
         size_t end;
@@ -101,21 +76,43 @@ void secret_mark(struct secret_marks *m, const char *secret, size_t len)
             end--;
         while (begin < end && secret[begin] == ' ')
             begin++;
-        if (end - begin >= SECRET_STRUCK_BYTES_MIN)
-            mark_line(m, secret + begin, end - begin);
+        size_t size = end - begin < SECRET_PIECE_BYTES_MAX ? end - begin : SECRET_PIECE_BYTES_MAX;
+        /* The last piece of a line overlaps the one before. */
+        for (size_t at = begin; at < end; at += size)
+            take(secret + (at + size < end ? at : end - size), size, data);
     }
 }
 
-size_t secret_strike_marked(struct secret_marks *m)
+static void mark_piece(const char *piece, size_t len, void *data)
 {
-    size_t kept = 0, stretch = 0;
+    struct secret_marks *m = data;
 
-    for (size_t i = 0; i < m->len; i++) {
-        stretch = m->marked[i] ? stretch + 1 : 0;
-        if (stretch == 0)
-            m->text[kept++] = m->text[i];
-        else if (stretch <= strlen(SECRET_MASK))
-            m->text[kept++] = '*';
+    if (len < SECRET_STRUCK_BYTES_MIN && !m->any_length)
+        return;
+    for (size_t from = 0; m->len - from >= len; from++) {
+        const char *found = memmem(m->text + from, m->len - from, piece, len);
+
+        if (found == NULL)
+            return;
+        from = (size_t)(found - m->text);
+        memset(m->marked + from, true, len);
     }
-    return kept;
+}
+
+void secret_mark(struct secret_marks *m, const char *secret, size_t len)
+{
+    secret_pieces(secret, len, mark_piece, m);
+}
+
+void secret_strike_marked(const struct secret_marks *m, size_t from, size_t to, struct bytes *out)
+{
+    for (size_t end; from < to; from = end) {
+        const bool *change = memchr(m->marked + from, !m->marked[from], to - from);
+
+        end = change != NULL ? (size_t)(change - m->marked) : to;
+        if (!m->marked[from])
+            bytes_append(out, m->text + from, end - from);
+        else if (from == 0 || !m->marked[from - 1])
+            bytes_append(out, SECRET_MASK, strlen(SECRET_MASK));
+    }
 }

@@ -7,12 +7,15 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "base/bytes.h"
+
 #define SECRET_MASK "********"
 
 enum {
     SECRET_NAME_BYTES_MAX = 100,
     /* A shorter line of a secret is not struck out: the gaps in known words would give it away. */
     SECRET_STRUCK_BYTES_MIN = 4,
+    SECRET_PIECE_BYTES_MAX = 64,
 };
 
 /* Return whether a parameter of a fence agent may be shown. Each agent chooses its own names for
@@ -25,22 +28,25 @@ const char *secret_path(const char *value);
 /* Return whether the first `len` bytes of `name` can name a file of $CREDENTIALS_DIRECTORY. */
 bool secret_name_is_valid(const char *name, size_t len);
 
-/* Replace each occurrence of `secret` in `text` by as many asterisks; an empty
- * secret changes nothing. */
-void secret_strike(char *text, const char *secret);
+/* Call `take` for each piece of `secret`, which may hold any bytes. Texts are searched for pieces.
+ * A piece is a line without blanks at its ends, because programs quote single lines of a key. A
+ * longer line gives several pieces of SECRET_PIECE_BYTES_MAX. So where a text was cut, all of a
+ * secret is found but for fewer bytes than that. */
+void secret_pieces(const char *secret, size_t len,
+                   void (*take)(const char *piece, size_t len, void *data), void *data);
 
 /* A text from which several secrets are struck out. They may overlap, so all are marked first. */
 struct secret_marks {
-    char *text;
+    const char *text;
     size_t len;
-    bool *marked; /* `len` of them, all false at first. */
+    bool *marked;    /* `len` of them, all false at first. */
+    bool any_length; /* Also mark pieces below SECRET_STRUCK_BYTES_MIN. */
 };
 
-/* Mark each occurrence of each line of `secret`, which may hold any bytes. Lines count alone, and
- * without blanks at their ends, because programs quote single lines of a key. */
+/* Mark each occurrence of each piece of `secret`. */
 void secret_mark(struct secret_marks *m, const char *secret, size_t len);
-/* Replace each marked stretch by asterisks, at most as many as the mask has. Returns the text's
- * new length. Writes no NUL. */
-size_t secret_strike_marked(struct secret_marks *m);
+/* Append the bytes from `from` to before `to`, with the mask in place of each marked stretch,
+ * however long that is. A stretch that has begun before `from` gives nothing. Appends no NUL. */
+void secret_strike_marked(const struct secret_marks *m, size_t from, size_t to, struct bytes *out);
 
 #endif

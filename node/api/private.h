@@ -58,6 +58,8 @@ struct api {
     struct last_overview overview;
     struct rpc_gate *gate;
     struct work_queue histories, outputs; /* Calls of past.c and of resource_logs.c. */
+    struct kept_indexes *kept_indexes;    /* resource_logs.c; the oldest first. */
+    struct retry *retries;                /* retry.h; the first one has its turn. */
     struct canvass *canvasses;            /* Under way, or waiting for one that is (canvass.c). */
     struct journal *journal;
     struct risk *risk;
@@ -105,6 +107,8 @@ const char *api_access_name(enum access access); /* access.c: "none", "read", "o
 bool api_access_parse(const struct value *name, enum access *ret);
 /* identity.c: write `{name, kind, access}` of `who`. */
 void api_write_caller(const struct api *a, const struct author *who, struct sink *s);
+
+void logs_free(struct api *a); /* resource_logs.c */
 
 unsigned api_timeout(const struct value *params);
 /* Get the code to answer with after relay_read() has given `code`. `message` gets an explanation,

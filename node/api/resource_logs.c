@@ -5,11 +5,12 @@
  *                                                             failed_on is nil
  *
  * A service's log is on the node where it runs or ran last, so the node that is asked passes the
- * question on. Files are read on a thread of the pool, which also strikes the resource's secrets
- * out of the text. Loop thread. */
+ * question on. Files are read on a thread of the pool, which also masks the resource's secrets
+ * (resources/run/log_masked.h). Loop thread. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <utlist.h>
 
 #include "base/error.h"
 #include "base/memory.h"
@@ -24,12 +25,11 @@
 #include "resources/run/credentials.h"
 #include "resources/run/log_text.h"
 
-enum { LINES_PRESET = 20, PEER_TIMEOUT_MS = 5000 };
+enum { LINES_PRESET = 20, PEER_TIMEOUT_MS = 5000, KEPT_INDEXES_MAX = 64 };
 
 /* A question for a service's log. */
 struct wish {
     char name[NAME_BYTES_MAX + 1];
-    uint64_t id; /* Id of the resource in this node's copy of the state; 0: not in the copy. */
     uint32_t lines;
     bool follows; /* Read only what comes after offset `after`. */
     uint64_t after;
@@ -65,12 +65,65 @@ static struct wish wish_read(const struct value *params)
     return w;
 }
 
+/* --------------------------------------------------------------- kept indexes */
+
+/* The indexes of a log that was read lately, so that following it costs only what is new. A reading
+ * takes them out of the list while its thread works, so no two threads share them. */
+struct kept_indexes {
+    char service[NAME_BYTES_MAX + 1];
+    struct log_index index, rotated_index;
+    struct kept_indexes *next, *prev;
+};
+
+static void kept_free(struct api *a, struct kept_indexes *k)
+{
+    DL_DELETE(a->kept_indexes, k);
+    log_index_release(&k->index);
+    log_index_release(&k->rotated_index);
+    free(k);
+}
+
+static void indexes_take(struct api *a, struct log_source *s)
+{
+    struct kept_indexes *k = a->kept_indexes;
+
+    while (k != NULL && strcmp(k->service, s->service) != 0)
+        k = k->next;
+    if (k == NULL)
+        return;
+    s->index = k->index;
+    s->rotated_index = k->rotated_index;
+    DL_DELETE(a->kept_indexes, k);
+    free(k);
+}
+
+static void indexes_keep(struct api *a, const struct log_source *s)
+{
+    struct kept_indexes *k = xcalloc(1, sizeof *k);
+    unsigned count;
+
+    *k = (struct kept_indexes){.index = s->index, .rotated_index = s->rotated_index};
+    snprintf(k->service, sizeof k->service, "%s", s->service);
+    DL_APPEND(a->kept_indexes, k);
+    DL_COUNT(a->kept_indexes, k, count);
+    if (count > KEPT_INDEXES_MAX)
+        kept_free(a, a->kept_indexes);
+}
+
+void logs_free(struct api *a)
+{
+    while (a->kept_indexes != NULL)
+        kept_free(a, a->kept_indexes);
+}
+
 /* --------------------------------------------------------------- of this node */
 
 struct reading {
     uv_work_t work; /* Must be first: its pointer is cast to the reading. */
+    struct api *api;
     struct rpc_request *request;
     char *folder;
+    struct log_source source;
     const char *node; /* Borrowed from the configuration, which outlives the loop. */
     struct wish wish;
     struct elsewhere elsewhere;
@@ -90,23 +143,9 @@ static bool note_secret(const struct secret_place *place, void *data)
     return true;
 }
 
-/* Strike out the secrets as they are now, and as the resource was started with them. */
-static void strike_secrets(struct reading *r)
-{
-    char *dir = r->set.first != NULL ? realpath(r->dir, NULL) : NULL;
-    struct secrets values = {0};
-
-    for (const struct secret *s = r->set.first; s != NULL; s = s->next)
-        secrets_read(&values, s->name, s->bytes);
-    if (dir != NULL)
-        credentials_recall(credentials_folder(dir, r->wish.id, &values.arena), &values);
-    r->text.len = secrets_strike_bytes(&values, (char *)r->text.data, r->text.len);
-    secrets_release(&values);
-    free(dir);
-}
-
 static void reading_free(struct reading *r)
 {
+    indexes_keep(r->api, &r->source);
     secrets_release(&r->set);
     bytes_release(&r->text);
     free(r->folder);
@@ -116,13 +155,18 @@ static void reading_free(struct reading *r)
 static void on_work(uv_work_t *work)
 {
     struct reading *r = (struct reading *)work;
+    struct log_source *source = &r->source;
+    char *dir = realpath(r->dir, NULL);
 
-    r->code =
-        r->wish.follows
-            ? log_text_after(r->folder, r->wish.name, r->wish.id, r->wish.after, &r->text, &r->next)
-            : log_text_tail(r->folder, r->wish.name, r->wish.id, r->wish.lines, &r->text, &r->next);
-    strike_secrets(r);
+    for (const struct secret *s = r->set.first; s != NULL; s = s->next)
+        secrets_read(&source->present, s->name, s->bytes);
+    if (dir != NULL)
+        source->credentials = credentials_folder(dir, source->id, &source->present.arena);
+    r->code = r->wish.follows ? log_text_after(source, r->wish.after, &r->text, &r->next)
+                              : log_text_tail(source, r->wish.lines, &r->text, &r->next);
     log_text_clean(&r->text);
+    secrets_release(&source->present);
+    free(dir);
 }
 
 static void on_work_done(uv_work_t *work, int status)
@@ -155,12 +199,15 @@ static void read_here(struct api *a, struct rpc_request *request, const struct w
         cluster_resource_by_name(replica_cluster(a->config.replica), w->name);
     struct reading *r = xcalloc(1, sizeof *r);
 
+    r->api = a;
     r->request = request;
     r->folder = xasprintf("%s/resources", a->config.file->data_dir);
     r->node = a->config.file->node;
     r->wish = *w;
     r->elsewhere = *elsewhere;
-    r->wish.id = of != NULL ? of->id : 0;
+    r->source = (struct log_source){
+        .folder = r->folder, .service = r->wish.name, .id = of != NULL ? of->id : 0};
+    indexes_take(a, &r->source);
     r->dir = a->config.file->data_dir;
     if (of != NULL)
         secrets_visit_resource(replica_cluster(a->config.replica), of, note_secret, &r->set);

@@ -233,6 +233,7 @@ void api_free(struct api *a)
     seen_release(&a->seen);
     journal_free(a->journal);
     risk_free(a->risk);
+    logs_free(a);
     bytes_release(&a->overview.answer);
     free(a);
 }

@@ -41,8 +41,9 @@ __attribute__((format(printf, 3, 0))) static void format_struck(char *text, size
 
     if (vasprintf(&whole, format, list) < 0)
         abort(); /* No memory is left. */
-    driver_secrets_strike(whole);
-    snprintf(text, size, "%s", whole);
+    char *struck = driver_secrets_struck(whole, false);
+    snprintf(text, size, "%s", struck);
+    free(struck);
     free(whole);
 }
 
@@ -100,9 +101,8 @@ void driver_tell_pid(pid_t pid)
 
 void driver_tell_embedded(bool failed, const char *text)
 {
-    char *struck = xstrdup(text);
+    char *struck = driver_secrets_struck(text, false);
 
-    driver_secrets_strike(struck);
     tell(DRIVER_EMBEDDED, failed, 0, struck);
     free(struck);
 }

@@ -96,8 +96,7 @@ static off_t log_size(void)
     return fstat(STDERR_FILENO, &s) == 0 && S_ISREG(s.st_mode) ? s.st_size : 0;
 }
 
-/* Read the end of what was added to the log since it had the size `from`. More is read than kept,
- * so that a secret at the cut is struck out, too. */
+/* Read the end of what was added to the log since it had the size `from`. */
 static void read_tail(off_t from, char tail[PROGRAM_TAIL_BYTES])
 {
     char text[4 * PROGRAM_TAIL_BYTES] = "";
@@ -107,8 +106,10 @@ static void read_tail(off_t from, char tail[PROGRAM_TAIL_BYTES])
 
     if (fd < 0)
         return;
-    if (to < from) /* The log was rotated. */
+    bool is_cut = to < from; /* The log was rotated. */
+    if (is_cut)
         from = 0;
+    is_cut |= to - from >= (off_t)sizeof text;
     if (to - from >= (off_t)sizeof text)
         from = to - (off_t)(sizeof text - 1);
     ssize_t n = pread(fd, text, (size_t)(to - from), from);
@@ -116,10 +117,11 @@ static void read_tail(off_t from, char tail[PROGRAM_TAIL_BYTES])
     for (ssize_t i = 0; i < n; i++)
         if (text[i] == '\0')
             text[i] = ' ';
-    driver_secrets_strike(text);
-    len = strlen(text);
+    char *struck = driver_secrets_struck(text, is_cut);
+    len = strlen(struck);
     snprintf(tail, PROGRAM_TAIL_BYTES, "%.*s", PROGRAM_TAIL_BYTES - 1,
-             text + (len < PROGRAM_TAIL_BYTES ? 0 : len - (PROGRAM_TAIL_BYTES - 1)));
+             struck + (len < PROGRAM_TAIL_BYTES ? 0 : len - (PROGRAM_TAIL_BYTES - 1)));
+    free(struck);
 }
 
 void program_run(const struct program *p, struct program_result *ret)

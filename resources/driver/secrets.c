@@ -5,6 +5,8 @@
 
 #include "base/error.h"
 #include "base/secret.h"
+#include "resources/run/log_name.h"
+#include "resources/run/log_secrets.h"
 
 /* A process is the driver of one resource, so these are the state of the process. */
 static struct secrets secrets;
@@ -63,6 +65,11 @@ enum driver_outcome driver_secrets_provide(struct driver *d, const struct type *
          done && p < t->properties + t->property_count; p++)
         if (p->secret && p->kind != TYPE_DWORD && type_has(t, d->properties, p->name))
             done = read_property(d, t, p);
+    /* A full disk must not keep the resource from starting; it takes no output either. */
+    if (done)
+        log_secrets_note(
+            log_find(&d->call, arena_printf(&d->call, "%s/resources", d->dir), d->resource),
+            &secrets);
     if (!done || (secrets.first != NULL && !credentials_write(folder, &secrets, reader)))
         return driver_fail(error_from_errno(errno), "%s", secrets.why);
     announce(d, folder);
@@ -79,7 +86,7 @@ const char *driver_credentials(void)
     return directory;
 }
 
-void driver_secrets_strike(char *text)
+char *driver_secrets_struck(const char *text, bool is_cut)
 {
-    secrets_strike(&secrets, text);
+    return secrets_struck(&secrets, text, is_cut);
 }

@@ -18,7 +18,8 @@ const char *driver_secret(struct driver *d, const char *name);
 /* Get the $CREDENTIALS_DIRECTORY, which the programs that the driver runs have in their
  * environment. NULL if the property Secrets is empty. */
 const char *driver_credentials(void);
-void driver_secrets_strike(char *text);
+/* Call secrets_struck() with the resource's secrets. */
+char *driver_secrets_struck(const char *text, bool is_cut);
 
 /* For driver_main(): take over the secrets that a former driver has read. */
 void driver_secrets_recall(struct driver *d);

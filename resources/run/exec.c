@@ -20,6 +20,8 @@
 #include "resources/run/credentials.h"
 #include "resources/run/environment_file.h"
 #include "resources/run/guardian_link.h"
+#include "resources/run/log_name.h"
+#include "resources/run/log_secrets.h"
 #include "resources/run/probe.h"
 #include "resources/run/realtime.h"
 #include "resources/run/rlimits.h"
@@ -178,8 +180,12 @@ static void child_provide_secrets(const struct exec_order *o)
     if (plan->group != NULL && exec_find_group(plan->group, &group))
         reader.gid = &group;
     if (secrets_read_credentials(&s, plan->secrets) &&
-        credentials_write(plan->secrets_folder, &s, &reader))
+        credentials_write(plan->secrets_folder, &s, &reader)) {
+        /* A full disk must not keep the service from starting; it takes no output either. */
+        if (plan->log_folder != NULL)
+            log_secrets_note(log_find(&s.arena, plan->log_folder, plan->name), &s);
         return;
+    }
     m.detail = errno;
     snprintf(m.text, sizeof m.text, "%s", s.why);
     child_report(o, &m);

@@ -1,6 +1,7 @@
 #include "resources/run/fence_agent.h"
 
 #include <assert.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -24,6 +25,7 @@ struct fence_agent {
     unsigned secret_count;
     char output[OUTPUT_MAX];
     size_t output_len;
+    bool is_cut; /* The beginning of the output was dropped. */
     bool is_whole;
     struct bytes whole;
     bool asks;             /* The action is status or monitor: exit status 2 means off. */
@@ -68,39 +70,38 @@ static enum fence_outcome outcome_of(const struct fence_agent *f, int end)
     return f->asks && end == 2 ? FENCE_OFF : FENCE_FAILED;
 }
 
-static int by_length(const void *a, const void *b)
+/* Append the agent's output without secrets, and a NUL. A device may have a very short password. */
+static void strike_secrets(const struct fence_agent *f, struct bytes *out)
 {
-    size_t len_a = strlen(*(char *const *)a), len_b = strlen(*(char *const *)b);
+    bool marked[OUTPUT_MAX] = {0};
+    struct secret_marks m = {
+        .text = f->output, .len = f->output_len, .marked = marked, .any_length = true};
 
-    return (len_a < len_b) - (len_a > len_b);
+    for (unsigned i = 0; i < f->secret_count; i++)
+        secret_mark(&m, f->secrets[i], strlen(f->secrets[i]));
+    secret_strike_marked(&m, f->is_cut ? SECRET_PIECE_BYTES_MAX : 0, m.len, out);
+    bytes_append(out, "", 1);
 }
 
 /* Get the last line of the agent's output that is not blank, without secrets. The output
  * may hold any bytes. */
-static void last_words(struct fence_agent *f, char text[FENCE_TEXT_MAX])
+static void last_words(const struct fence_agent *f, char text[FENCE_TEXT_MAX])
 {
-    char *end = f->output + f->output_len, *line;
-    size_t len;
+    struct bytes struck = BYTES_INIT;
 
-    for (char *at = f->output; at < end; at++)
-        if ((unsigned char)*at < ' ' && *at != '\n')
-            *at = ' ';
-    while (end > f->output && (end[-1] == '\n' || end[-1] == ' '))
-        end--;
-    *end = '\0';
-    /* Strike out the secrets before the loop below replaces characters that a secret may contain.
-     * Begin with the longest secret, since a shorter one may be its prefix. */
-    qsort(f->secrets, f->secret_count, sizeof *f->secrets, by_length);
-    for (unsigned i = 0; i < f->secret_count; i++)
-        secret_strike(f->output, f->secrets[i]);
-    for (char *at = f->output; at < end; at++)
+    strike_secrets(f, &struck); /* First: a secret may have characters that are replaced below. */
+    char *output = (char *)struck.data, *end = output + struck.len - 1;
+    for (char *at = output; at < end; at++)
         if ((unsigned char)*at >= 0x7f)
             *at = '?';
-    line = strrchr(f->output, '\n');
-    line = line != NULL ? line + 1 : f->output;
-    len = strnlen(line, FENCE_TEXT_MAX - 1);
-    memcpy(text, line, len);
-    text[len] = '\0';
+        else if (*at < ' ' && *at != '\n')
+            *at = ' ';
+    while (end > output && (end[-1] == '\n' || end[-1] == ' '))
+        end--;
+    *end = '\0';
+    const char *line = strrchr(output, '\n');
+    snprintf(text, FENCE_TEXT_MAX, "%s", line != NULL ? line + 1 : output);
+    bytes_release(&struck);
 }
 
 static void on_done(int end, void *data)
@@ -129,6 +130,7 @@ static void make_room(struct fence_agent *f)
         return;
     memmove(f->output, f->output + half, f->output_len - half);
     f->output_len -= half;
+    f->is_cut = true;
 }
 
 static void on_printed(bool is_error, const char *text, size_t len, void *data)

@@ -10,8 +10,7 @@
 #include "base/memory.h"
 #include "resources/run/log_rotate.h"
 
-/* Get the path of a link beside the log; the caller frees it. */
-static char *link_of(const char *path, const char *ending)
+char *log_beside(const char *path, const char *ending)
 {
     const char *slash = strrchr(path, '/');
     int folder = slash != NULL ? (int)(slash + 1 - path) : 0;
@@ -21,7 +20,7 @@ static char *link_of(const char *path, const char *ending)
 
 uint64_t log_owner(const char *path)
 {
-    char *link = link_of(path, ".id"), id[24];
+    char *link = log_beside(path, ".id"), id[24];
     ssize_t len = readlink(link, id, sizeof id - 1);
 
     free(link);
@@ -40,12 +39,15 @@ bool log_belongs_to(const char *path, uint64_t id)
 
 void log_take(const char *path, uint64_t id)
 {
-    char *link = link_of(path, ".id"), text[24];
+    char *link = log_beside(path, ".id"), text[24];
 
     if (!log_belongs_to(path, id)) {
         char *rotated = xasprintf("%s" LOG_ROTATED, path);
+        char *fingerprints = log_beside(path, LOG_FINGERPRINTS);
         unlink(rotated);
         unlink(path);
+        unlink(fingerprints);
+        free(fingerprints);
         free(rotated);
     }
     snprintf(text, sizeof text, "%" PRIu64, id);
@@ -59,8 +61,9 @@ void log_take(const char *path, uint64_t id)
  * search for old logs finds the remaining files (node/log_keeper.c). */
 void log_remove(const char *path)
 {
-    char *paths[] = {xasprintf("%s" LOG_ROTATED, path), xstrdup(path), link_of(path, ".id"),
-                     link_of(path, "")};
+    char *paths[] = {xasprintf("%s" LOG_ROTATED, path), xstrdup(path),
+                     log_beside(path, LOG_FINGERPRINTS), log_beside(path, ".id"),
+                     log_beside(path, "")};
 
     for (size_t i = 0; i < sizeof paths / sizeof paths[0]; i++) {
         unlink(paths[i]);

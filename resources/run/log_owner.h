@@ -8,6 +8,10 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#define LOG_FINGERPRINTS ".fp" /* The ending of the file of log_secrets.h. */
+
+/* Get the path of `.FILE` with `ending` beside the log at `path`; the caller frees it. */
+char *log_beside(const char *path, const char *ending);
 /* Get the id of the resource that the log at `path` belongs to; 0: not known. */
 uint64_t log_owner(const char *path);
 /* Return whether the log at `path` is that of the resource `id`, as far as is known. */
@@ -15,7 +19,7 @@ bool log_belongs_to(const char *path, uint64_t id);
 /* Assign the log at `path` to the resource `id`. If the log belongs to another resource, remove its
  * files first. Only one process at a time may call it. */
 void log_take(const char *path, uint64_t id);
-/* Remove a log together with its rotated file and its links. */
+/* Remove a log together with its rotated file, its fingerprints and its links. */
 void log_remove(const char *path);
 
 #endif

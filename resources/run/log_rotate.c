@@ -76,10 +76,11 @@ int log_rotate(const char *path, uint64_t most)
     error = to < 0 ? errno : copy(fd, (uint64_t)st.st_size - most, most, to);
     if (ftruncate(fd, 0) != 0 && error == 0)
         error = errno;
+    /* An empty file takes no room, and still tells readers that the log begins at a cut. */
+    if (to >= 0 && error != 0 && ftruncate(to, 0) != 0)
+        unlink(old);
     if (to >= 0)
         close(to);
-    if (error != 0)
-        unlink(old);
     free(old);
     close(fd);
     return error;

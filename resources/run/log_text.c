@@ -8,48 +8,74 @@
 
 #include "base/error.h"
 #include "base/text.h"
+#include "resources/run/credentials.h"
 #include "resources/run/log_name.h"
 #include "resources/run/log_owner.h"
 #include "resources/run/log_rotate.h"
 
-static uint32_t read_from(int fd, uint64_t from, size_t most, struct bytes *ret)
-{
-    while (most > 0) {
-        ssize_t n = pread(fd, bytes_reserve(ret, most), most, (off_t)from);
+/* An open log. A file that is missing has the descriptor -1, and is empty. */
+struct log {
+    struct log_masked file, rotated; /* The second is not measured until it is needed. */
+    struct log_secrets secrets;
+};
 
-        if (n < 0 && errno == EINTR)
-            continue;
-        if (n < 0)
-            return error_from_errno(errno);
-        if (n == 0)
-            break;
-        ret->len += (size_t)n;
-        from += (size_t)n;
-        most -= (size_t)n;
-    }
+static int open_file(const char *path, struct log_masked *f)
+{
+    struct stat st;
+
+    f->fd = open(path, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
+    if (f->fd < 0)
+        return errno == ENOENT ? 0 : errno;
+    if (fstat(f->fd, &st) != 0)
+        return errno;
+    f->file_size = (uint64_t)st.st_size;
     return 0;
 }
 
-/* Open the log of `service`. *ret_fd is -1 if it has none. The log of a deleted resource with that
- * name does not count. */
-static uint32_t open_log(const char *folder, const char *service, uint64_t id, int *ret_fd,
-                         uint64_t *ret_size)
+/* Call this after the sizes of the files have been taken: see log_secrets.h. */
+static int load_secrets(const struct log_source *s, const char *path, struct log *log)
+{
+    struct secrets running = {0};
+    int error = log_secrets_load(&log->secrets, path);
+
+    log->file.grows = s->credentials != NULL && credentials_recall(s->credentials, &running);
+    log_secrets_add(&log->secrets, &running);
+    log_secrets_add(&log->secrets, &s->present);
+    secrets_release(&running);
+    return error;
+}
+
+/* Call close_log() whatever this returns. */
+static uint32_t open_log(struct log_source *s, struct log *log)
 {
     struct arena a = {0};
-    struct stat st = {0};
-    const char *path = log_find(&a, folder, service);
+    const char *path = log_find(&a, s->folder, s->service);
+    int error = 0;
 
-    *ret_fd = -1;
-    *ret_size = 0;
-    if (!log_belongs_to(path, id)) {
-        arena_release(&a);
-        return 0;
+    *log = (struct log){.file = {.fd = -1, .secrets = &log->secrets, .index = &s->index},
+                        .rotated = {.fd = -1,
+                                    .secrets = &log->secrets,
+                                    .index = &s->rotated_index,
+                                    .begins_cut = true,
+                                    .ends_cut = true}};
+    if (log_belongs_to(path, s->id))
+        error = open_file(path, &log->file);
+    if (error == 0 && log->file.fd >= 0) {
+        open_file(arena_printf(&a, "%s" LOG_ROTATED, path), &log->rotated);
+        log->file.begins_cut = log->rotated.fd >= 0;
+        error = load_secrets(s, path, log);
     }
-    *ret_fd = open(path, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
-    int error = *ret_fd < 0 || fstat(*ret_fd, &st) != 0 ? errno : 0;
     arena_release(&a);
-    *ret_size = (uint64_t)st.st_size;
-    return error == 0 || (*ret_fd < 0 && error == ENOENT) ? 0 : error_from_errno(error);
+    return error != 0 ? error_from_errno(error) : log_masked_measure(&log->file);
+}
+
+static void close_log(struct log *log)
+{
+    if (log->file.fd >= 0)
+        close(log->file.fd);
+    if (log->rotated.fd >= 0)
+        close(log->rotated.fd);
+    log_secrets_release(&log->secrets);
 }
 
 /* Drop the first line, unless it is the only one: if a line is too long to be read whole, its end
@@ -63,28 +89,20 @@ static void drop_first_line(struct bytes *text)
 }
 
 /* Put the end of the rotated file before `text`: the log was emptied a short while ago. */
-static void add_rotated(const char *folder, const char *service, struct bytes *text)
+static void add_rotated(struct log_masked *rotated, struct bytes *text)
 {
-    struct arena a = {0};
-    const char *path = arena_printf(&a, "%s" LOG_ROTATED, log_find(&a, folder, service));
-    int fd = open(path, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
     size_t room = LOG_TEXT_BYTES_MAX - text->len;
     struct bytes both = BYTES_INIT;
-    struct stat st;
 
-    arena_release(&a);
-    if (fd < 0)
+    if (log_masked_measure(rotated) != 0)
         return;
-    if (fstat(fd, &st) == 0) {
-        uint64_t size = (uint64_t)st.st_size, from = size > room ? size - room : 0;
-        read_from(fd, from, room, &both);
-        if (from > 0)
-            drop_first_line(&both);
-        bytes_append(&both, text->data, text->len);
-        bytes_release(text);
-        *text = both;
-    }
-    close(fd);
+    uint64_t from = rotated->size > room ? rotated->size - room : 0;
+    log_masked_read(rotated, from, room, &both);
+    if (from > 0)
+        drop_first_line(&both);
+    bytes_append(&both, text->data, text->len);
+    bytes_release(text);
+    *text = both;
 }
 
 static unsigned count_lines(const struct bytes *text)
@@ -108,28 +126,23 @@ static void keep_last_lines(struct bytes *text, unsigned lines)
     bytes_consume(text, begin);
 }
 
-uint32_t log_text_tail(const char *folder, const char *service, uint64_t id, unsigned lines,
-                       struct bytes *ret, uint64_t *ret_end)
+uint32_t log_text_tail(struct log_source *s, unsigned lines, struct bytes *ret, uint64_t *ret_end)
 {
-    uint64_t size = 0, from;
-    int fd;
-    uint32_t code = open_log(folder, service, id, &fd, &size);
+    struct log log;
+    uint32_t code = open_log(s, &log);
+    uint64_t size = log.file.size, from = size > LOG_TEXT_BYTES_MAX ? size - LOG_TEXT_BYTES_MAX : 0;
 
-    *ret_end = 0;
-    if (code != 0 || fd < 0 || lines == 0) {
-        *ret_end = size;
-    } else {
-        from = size > LOG_TEXT_BYTES_MAX ? size - LOG_TEXT_BYTES_MAX : 0;
-        code = read_from(fd, from, (size_t)(size - from), ret);
+    *ret_end = size;
+    if (code == 0 && lines > 0) {
+        code = log_masked_read(&log.file, from, LOG_TEXT_BYTES_MAX, ret);
         *ret_end = from + ret->len;
         if (from > 0)
             drop_first_line(ret); /* This is most likely only a part of a line. */
         else if (count_lines(ret) < lines && ret->len < LOG_TEXT_BYTES_MAX)
-            add_rotated(folder, service, ret);
+            add_rotated(&log.rotated, ret);
         keep_last_lines(ret, lines);
     }
-    if (fd >= 0)
-        close(fd);
+    close_log(&log);
     return code;
 }
 
@@ -154,21 +167,18 @@ static void cut_last_line(struct bytes *text)
     }
 }
 
-uint32_t log_text_after(const char *folder, const char *service, uint64_t id, uint64_t from,
-                        struct bytes *ret, uint64_t *ret_end)
+uint32_t log_text_after(struct log_source *s, uint64_t from, struct bytes *ret, uint64_t *ret_end)
 {
-    uint64_t size = 0;
-    int fd;
-    uint32_t code = open_log(folder, service, id, &fd, &size);
+    struct log log;
+    uint32_t code = open_log(s, &log);
 
-    if (size < from)
+    if (log.file.size + log.file.left_out < from)
         from = 0;
-    if (code == 0 && fd >= 0)
-        code = read_from(fd, from, LOG_TEXT_BYTES_MAX, ret);
+    if (code == 0)
+        code = log_masked_read(&log.file, from, LOG_TEXT_BYTES_MAX, ret);
     cut_last_line(ret);
     *ret_end = from + ret->len;
-    if (fd >= 0)
-        close(fd);
+    close_log(&log);
     return code;
 }
 

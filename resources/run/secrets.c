@@ -132,22 +132,17 @@ const char *secrets_text(const struct secrets *s, const char *name, struct arena
     return NULL;
 }
 
-/* NOLINTNEXTLINE(readability-non-const-parameter): `text` is changed through `m`. */
-size_t secrets_strike_bytes(const struct secrets *s, char *text, size_t len)
+char *secrets_struck(const struct secrets *s, const char *text, bool is_cut)
 {
-    struct secret_marks m = {.text = text, .len = len};
+    struct secret_marks m = {.text = text, .len = strlen(text)};
+    struct bytes struck = BYTES_INIT;
 
-    if (s->first == NULL || len == 0)
-        return len;
-    m.marked = xcalloc(len, sizeof *m.marked);
+    m.marked = xcalloc(m.len + 1, sizeof *m.marked);
     for (const struct secret *one = s->first; one != NULL; one = one->next)
         secret_mark(&m, one->bytes, one->len);
-    len = secret_strike_marked(&m);
+    secret_strike_marked(&m, is_cut && s->first != NULL ? SECRET_PIECE_BYTES_MAX : 0, m.len,
+                         &struck);
+    bytes_append(&struck, "", 1);
     free(m.marked);
-    return len;
-}
-
-void secrets_strike(const struct secrets *s, char *text)
-{
-    text[secrets_strike_bytes(s, text, strlen(text))] = '\0';
+    return (char *)struck.data;
 }

@@ -36,8 +36,9 @@ bool secrets_read_credentials(struct secrets *s, const char *const *items);
 
 /* Get the property `name` without the end of its last line, in `a`; NULL if it is not listed. */
 const char *secrets_text(const struct secrets *s, const char *name, struct arena *a);
-/* Strike all secrets out of `len` bytes (base/secret.h). Returns the new length. */
-size_t secrets_strike_bytes(const struct secrets *s, char *text, size_t len);
-void secrets_strike(const struct secrets *s, char *text);
+/* Get `text` with all secrets struck out (base/secret.h); the caller frees it. If the text is the
+ * end of a longer one, pass `is_cut`: its first bytes are left out, since they may be of a secret.
+ */
+char *secrets_struck(const struct secrets *s, const char *text, bool is_cut);
 
 #endif

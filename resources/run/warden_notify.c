@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "base/clock.h"
+#include "base/secret.h"
 #include "resources/run/tree.h"
 #include "resources/run/warden.h"
 
@@ -72,8 +73,10 @@ static void hear_line(struct warden *w, char *line, uint64_t now_ms)
         n->ready = true;
         n->stall_ms = fed_ms;
     } else if (strncmp(line, "STATUS=", 7) == 0) {
-        secrets_strike(&w->secrets, line + 7);
-        snprintf(n->status, sizeof n->status, "%.*s", (int)sizeof n->status - 1, line + 7);
+        char *struck = secrets_struck(&w->secrets, line + 7, false);
+
+        snprintf(n->status, sizeof n->status, "%.*s", (int)sizeof n->status - 1, struck);
+        free(struck);
     } else if (strncmp(line, extend, sizeof extend - 1) == 0) {
         uint64_t ms = strtoull(line + sizeof extend - 1, NULL, 10) / 1000;
 
@@ -108,7 +111,8 @@ static bool hear_one(struct warden *w)
     if (m.msg_controllen < CMSG_LEN(sizeof sender) || control.header.cmsg_type != SCM_CREDENTIALS)
         return true;
     memcpy(&sender, control.bytes + CMSG_LEN(0), sizeof sender);
-    text[len] = '\0';
+    /* A message that was too long may end in a part of a secret. */
+    text[(m.msg_flags & MSG_TRUNC) != 0 ? len - SECRET_PIECE_BYTES_MAX : len] = '\0';
     if (is_believed(w, &sender))
         while (rest != NULL)
             hear_line(w, strsep(&rest, "\n"), clock_boot_ms());

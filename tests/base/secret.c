@@ -9,29 +9,44 @@ static const char *struck(const char *text, const char *one, const char *other)
 {
     static char copy[200];
     bool marked[sizeof copy] = {0};
-    struct secret_marks m = {copy, strlen(text), marked};
+    struct secret_marks m = {.text = text, .len = strlen(text), .marked = marked};
+    struct bytes out = BYTES_INIT;
 
-    snprintf(copy, sizeof copy, "%s", text);
     secret_mark(&m, one, strlen(one));
     secret_mark(&m, other, strlen(other));
-    copy[secret_strike_marked(&m)] = '\0';
+    secret_strike_marked(&m, 0, m.len, &out);
+    snprintf(copy, sizeof copy, "%.*s", (int)out.len, (const char *)out.data);
+    bytes_release(&out);
     return copy;
 }
 
-Test(secret, a_long_one_does_not_tell_its_length)
+Test(secret, the_mask_does_not_tell_the_length)
 {
+    cr_assert_str_eq(struck("a open b", "open", ""), "a ******** b");
     cr_assert_str_eq(struck("a open-sesame-now b", "open-sesame-now", ""), "a ******** b");
 }
 
 Test(secret, nothing_is_left_of_two_that_overlap)
 {
-    cr_assert_str_eq(struck("<abcdefg>", "abcd", "cdefg"), "<*******>");
-    cr_assert_str_eq(struck("<ababab>", "abab", ""), "<******>");
+    cr_assert_str_eq(struck("<abcdefg>", "abcd", "cdefg"), "<********>");
+    cr_assert_str_eq(struck("<ababab>", "abab", ""), "<********>");
 }
 
 Test(secret, each_line_of_a_key_is_struck_alone)
 {
-    cr_assert_str_eq(struck("bad: second", "first\r\n  second \n", ""), "bad: ******");
+    cr_assert_str_eq(struck("bad: second", "first\r\n  second \n", ""), "bad: ********");
+}
+
+Test(secret, a_long_line_is_found_in_pieces)
+{
+    char line[151] = "", text[160];
+
+    for (unsigned i = 0; i < 50; i++)
+        snprintf(line + (size_t)3 * i, 4, "%03u", i);
+    snprintf(text, sizeof text, "<%s>", line);
+    cr_assert_str_eq(struck(text, line, ""), "<********>");
+    text[1 + 2 * SECRET_PIECE_BYTES_MAX] = '\0';
+    cr_assert_str_eq(struck(text, line, ""), "<********");
 }
 
 Test(secret, a_very_short_one_is_left)

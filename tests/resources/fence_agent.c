@@ -220,8 +220,27 @@ Test(fence_agent, secrets_are_struck_out_of_its_words)
     cr_assert_eq(c.outcome, FENCE_FAILED);
     cr_assert_null(strstr(c.text, "tr0ub4dor"), "%s", c.text);
     cr_assert_not_null(strstr(c.text, "cannot log in"), "%s", c.text);
-    cr_assert_not_null(strstr(c.text, "passwd=*********"), "%s", c.text);
+    cr_assert_not_null(strstr(c.text, "passwd=******** "), "%s", c.text);
     call_teardown(&c);
+}
+
+Test(fence_agent, the_mask_is_the_same_for_any_secret)
+{
+    char very_long[6000] = "";
+    const char *const secrets[] = {"q", "with\ta tab", very_long};
+    struct call c;
+
+    memset(very_long, 'q', sizeof very_long - 1);
+    for (unsigned i = 0; i < 3; i++) {
+        call_setup(&c);
+        cr_assert_eq(call_begin(&c, "off", "echo", "passwd", secrets[i], 20000), 0);
+        uv_run(&c.loop, UV_RUN_DEFAULT);
+        const char *rest = strstr(c.text, i < 2 ? "passwd=********" : " ");
+        cr_assert_not_null(rest, "%s", c.text);
+        cr_expect_null(strstr(c.text, "*********"), "%s", c.text);
+        cr_expect(strstr(c.text, "qq") == NULL && strstr(c.text, " tab") == NULL, "%s", c.text);
+        call_teardown(&c);
+    }
 }
 
 Test(fence_agent, what_the_protocol_cannot_carry_is_refused)

@@ -209,7 +209,37 @@ def test_the_status_and_the_log_of_a_process_are_struck(site):
     assert site.start("talker")["text"] == f"online: uses {MASK}"
     site.file("talker", b"another one")
     assert site.call("resource.logs", name="talker")["text"] == f"my password is {MASK}\n"
-    site.file("talker", MARK.encode() + b"-status")  # Logs are not searched for former values.
+
+
+@pytest.mark.parametrize("kind", ["process", "script"])
+def test_a_log_stays_masked_after_its_secret_is_gone(site, kind):
+    name, prints = f"former-{kind}", 'echo "uses $(cat $CREDENTIALS_DIRECTORY/A)"; exit 1'
+    script = site.program(name, f'#!/bin/sh\n[ "$1" = online ] || exit 0\n{prints}\n')
+    runs = {"CommandLine": prints} if kind == "process" else {"ScriptFilepath": str(script)}
+    site.create(name, kind, Secrets=f"A={MARK}-former", **runs)
+    site.start(name, "Failed")
+    site.stop(name)
+    site.set(name, Secrets=[])
+    whole = site.call("resource.logs", name=name)
+    assert f"uses {MASK}\n" in whole["text"] and whole["next"] == len(whole["text"])
+    for after in range(whole["next"]):
+        assert site.call("resource.logs", name=name, after=after)["text"] == whole["text"][after:]
+
+
+def test_a_secret_that_is_half_written_is_not_shown(site):
+    gate, log = site.folder / "gate", site.cluster.dir / "n1/resources/slow.log"
+    os.mkfifo(gate)
+    site.create("slow", "process", Secrets=f"A={MARK}-slow",
+                CommandLine=f"A=$CREDENTIALS_DIRECTORY/A; echo begun; head -c 9 $A; cat {gate}; "
+                            "tail -c +10 $A; echo; exec sleep 1000")
+    site.start("slow")
+    wait_for(lambda: MARK in log.read_text())
+    first = site.call("resource.logs", name="slow")
+    assert first["text"] == "begun\n"
+    gate.write_text("")
+    rest = wait_for(lambda: site.call("resource.logs", name="slow", after=first["next"])["text"])
+    assert rest == f"{MASK}\n"
+    site.stop("slow")
 
 
 def test_a_script_has_them_for_its_clean_up_and_cannot_tell_a_part(site):
@@ -244,7 +274,7 @@ def test_a_fence_agent_gets_the_file_and_the_value_behind_the_mask(site):
     site.call("fence.create", name="ipmi", properties={"password": MASK})
     site.call("fence.level", name="n1", level=1, devices=list(values))
     told = str(site.call("fence.test", name="n1"))
-    assert MARK not in told and "password=***" in told and "no such file" in told
+    assert MARK not in told and f"password={MASK}'" in told and "no such file" in told
     assert (site.out / "fenced").read_text() == f"password={MARK}-ipmi\npassword={MARK}-pdu\n"
     assert "has none yet" in site.refusal("fence.create", name="new",
                                           properties={"agent": agent, "password": MASK})
