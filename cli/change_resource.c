@@ -2,10 +2,12 @@
 #include <pwd.h>
 #include <string.h>
 
+#include "base/clock.h"
 #include "base/error.h"
 #include "base/text.h"
 #include "cli/call.h"
 #include "cli/output.h"
+#include "cli/settings.h"
 
 /* Add the name of the resource to `call`, and make the change. Check only here that the resource is
  * in the given GROUP: that check asks the cluster, and a wrong command line must be refused first,
@@ -62,16 +64,27 @@ int run_resource_create(struct cli *cli)
     return tell_unknown_user(cli, status);
 }
 
+/* Single items of Secrets are set by writing the whole list: see secret_items.h. */
 int run_resource_set(struct cli *cli)
 {
+    uint64_t end_ms = clock_boot_ms() + cli->timeout_ms;
+    struct setting *all;
     struct call call;
 
     if (cli->rest_count == 0)
         return cli_usage(cli, "nothing to set: give PROP=VALUE");
-    call_init(&call, "resource.set", true);
-    return tell_unknown_user(
-        cli, finish_checked(cli, &call, cli_add_properties(cli, &call),
-                            &(struct change){.doing = "being changed", .done = "changed"}));
+    int status = settings_read(cli, &all);
+    if (status != CLI_DONE)
+        return status;
+    do {
+        call_init(&call, "resource.set", true);
+        status = settings_add(cli, &call, all);
+        if (clock_boot_ms() >= end_ms)
+            call.tolerates = NULL;
+        status = finish_checked(cli, &call, status,
+                                &(struct change){.doing = "being changed", .done = "changed"});
+    } while (status != CLI_DONE && call.tolerates != NULL && call.tolerates(cli->refused));
+    return tell_unknown_user(cli, status);
 }
 
 int run_resource_delete(struct cli *cli)

@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "base/error.h"
 #include "base/text.h"
 
 static bool is_item(const struct setting *s)
@@ -32,14 +33,23 @@ static bool changes_single_items(const struct cli *cli, const struct setting *al
     return some && cli->command->run == run_resource_set;
 }
 
+static bool is_conflict(uint32_t code)
+{
+    return code == ERROR_REVISION_MISMATCH;
+}
+
 /* Get the items that the resource has, masked, as an array. */
-static int read_present(struct cli *cli, struct value *ret)
+static int read_present(struct cli *cli, struct call *call, struct value *ret)
 {
     const struct value *resource, *v;
     int status = cli_read_resource(cli, cli->operand, &resource);
 
     if (status != CLI_DONE)
         return status;
+    if (!cli_has(cli, OPTION_EXPECT) && value_number(resource, "changed_index") != 0) {
+        call_uint(call, "expect", value_number(resource, "changed_index"));
+        call->tolerates = is_conflict;
+    }
     v = value_get(value_get_map(resource, "properties"), SECRETS_PROPERTY);
     if (v != NULL && v->type == VALUE_ARRAY)
         *ret = *v;
@@ -65,11 +75,11 @@ static bool is_named(const struct value *shown, const struct setting *all, unsig
     return false;
 }
 
-int secret_items_complete(struct cli *cli, struct setting **all, unsigned *count)
+int secret_items_complete(struct cli *cli, struct call *call, struct setting **all, unsigned *count)
 {
     bool merges = changes_single_items(cli, *all, *count);
     struct value present = {.type = VALUE_ARRAY};
-    int status = merges ? read_present(cli, &present) : CLI_DONE;
+    int status = merges ? read_present(cli, call, &present) : CLI_DONE;
     struct setting *list = arena_alloc(&cli->arena, (*count + present.len + 1) * sizeof *list);
     unsigned len = 0, items = 0;
 

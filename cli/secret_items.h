@@ -10,7 +10,12 @@
 /* Check the items of Secrets among the *count settings at *all. For `resource set`, take out each
  * NAME= without a value, and add the items that the resource has and that are not named, as the
  * cluster shows them. `Secrets=` alone and `Secrets:multi=` stand for the whole list. The new array
- * is in the run's arena. Returns an enum cli_exit, after reporting a fault. */
-int secret_items_complete(struct cli *cli, struct setting **all, unsigned *count);
+ * is in the run's arena. Returns an enum cli_exit, after reporting a fault.
+ *
+ * If items were read and the user has given no --expect, `call` expects the resource as it was
+ * read. Its `tolerates` is then set: the caller repeats the call after a refusal that it tolerates.
+ */
+int secret_items_complete(struct cli *cli, struct call *call, struct setting **all,
+                          unsigned *count);
 
 #endif

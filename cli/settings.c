@@ -11,6 +11,7 @@
 #include "cli/call.h"
 #include "cli/properties.h"
 #include "cli/secret_items.h"
+#include "cli/settings.h"
 #include "cli/suggest.h"
 
 /* CLUSAPI_GROUP_OFFLINE_IGNORE_RESOURCE_STATUS, and the same flag of the other calls. */
@@ -264,15 +265,26 @@ static void write_lines(struct cli *cli, struct sink *s, const char *text)
     }
 }
 
+int settings_read(struct cli *cli, struct setting **ret)
+{
+    *ret = parse_all(cli, cli->rest, cli->rest_count);
+    return *ret != NULL && take_measures(cli, *ret, cli->rest_count) ? CLI_DONE : CLI_USAGE;
+}
+
 int cli_add_properties(struct cli *cli, struct call *call)
 {
+    struct setting *all;
+    int status = settings_read(cli, &all);
+
+    return status != CLI_DONE ? status : settings_add(cli, call, all);
+}
+
+int settings_add(struct cli *cli, struct call *call, struct setting *all)
+{
     unsigned count = cli->rest_count, names = 0;
-    struct setting *all = parse_all(cli, cli->rest, count);
+    int status = secret_items_complete(cli, call, &all, &count);
     struct sink *s;
 
-    if (all == NULL || !take_measures(cli, all, count))
-        return CLI_USAGE;
-    int status = secret_items_complete(cli, &all, &count);
     if (status != CLI_DONE || count == 0)
         return status;
     for (unsigned i = 0; i < count; i++) {

@@ -5,6 +5,9 @@
 #include "clusapi/reason.h"
 #include "clusapi/wide.h"
 
+/* A try fails only if another caller has succeeded meanwhile. */
+enum { TRIES_MAX = 100 };
+
 static const char *const set_calls[HANDLE_KIND_COUNT] = {
     [HANDLE_CLUSTER] = "cluster.set", [HANDLE_GROUP] = "group.set",
     [HANDLE_NODE] = "node.set",       [HANDLE_RESOURCE] = "resource.set",
@@ -15,6 +18,8 @@ static const char *const set_calls[HANDLE_KIND_COUNT] = {
 struct differences {
     struct key_value *values;
     unsigned count;
+    /* The list's other properties, which have their values already. They stand after these. */
+    unsigned equal_count;
 };
 
 static bool is_same_kind(uint32_t a, uint32_t b)
@@ -41,7 +46,8 @@ static uint32_t differences_find(const struct subject *of, enum property_set set
     struct proplist have = wide_list_of(present);
     struct proplist_property wanted, had;
 
-    *ret = (struct differences){arena_alloc(a, (list.count_left + 1) * sizeof *ret->values), 0};
+    *ret =
+        (struct differences){.values = arena_alloc(a, (list.count_left + 1) * sizeof *ret->values)};
     while (proplist_next(&list, &wanted)) {
         struct key_value v = key_value_of_property(proplist_name(&wanted, a), &wanted.value);
         bool known = proplist_find(&have, v.name, &had) == ERROR_SUCCESS;
@@ -53,8 +59,12 @@ static uint32_t differences_find(const struct subject *of, enum property_set set
                                      : "there is no such common property that can be set");
         if (!known && of->kind == HANDLE_RESOURCE && is_without_effect(&v, a))
             continue;
-        if (!fits || had.value.len != v.len || memcmp(had.value.data, v.data, v.len) != 0)
+        if (fits && had.value.len == v.len && memcmp(had.value.data, v.data, v.len) == 0) {
+            ret->values[ret->count + ret->equal_count++] = v;
+        } else {
+            ret->values[ret->count + ret->equal_count] = ret->values[ret->count];
             ret->values[ret->count++] = v;
+        }
     }
     return ERROR_SUCCESS;
 }
@@ -111,20 +121,29 @@ static uint32_t settings_encode(struct subject *of, enum property_set set, struc
     return ERROR_SUCCESS;
 }
 
-static uint32_t object_set(struct subject *of, enum property_set set, struct differences d,
-                           bool only_check)
+static struct object object_of(const struct subject *of)
 {
-    const struct object o = {
-        .handled.kind = of->kind,
-        .session = of->session,
-        .name = of->kind != HANDLE_CLUSTER
-                    ? arena_printf(of->arena, "%s", answer_text(of->answer, "name"))
-                    : NULL,
-        .id = value_number(of->answer, "id")};
+    return (struct object){.handled.kind = of->kind,
+                           .session = of->session,
+                           .name =
+                               of->kind != HANDLE_CLUSTER
+                                   ? arena_printf(of->arena, "%s", answer_text(of->answer, "name"))
+                                   : NULL,
+                           .id = value_number(of->answer, "id")};
+}
+
+/* The properties that are left out as equal must still be so when the others are set. So the call
+ * expects `changed_index`, which is 0 below functional level 3. */
+static uint32_t object_set(struct subject *of, enum property_set set, struct differences d,
+                           uint64_t changed_index, bool only_check)
+{
+    const struct object o = object_of(of);
     struct params more;
     struct call call = {.method = set_calls[of->kind], .more = &more};
 
     params_init(&more);
+    if (!only_check && d.equal_count > 0 && changed_index != 0)
+        sink_uint(params_add(&more, "expect"), changed_index);
     uint32_t code = settings_encode(of, set, d, &more);
     if (code == ERROR_SUCCESS)
         code = only_check ? object_rehearse(&o, &call) : object_send(&o, &call);
@@ -132,20 +151,22 @@ static uint32_t object_set(struct subject *of, enum property_set set, struct dif
     return only_check && code == ERROR_RESOURCE_PROPERTIES_STORED ? ERROR_SUCCESS : code;
 }
 
-/* Write `d` to the registry. A value without bytes deletes its property. */
+/* Write `d` to the registry. A value without bytes deletes its property. The equal ones are
+ * written, too: another caller may have changed them since they were read. */
 static uint32_t key_set(struct subject *of, const char *key, struct differences d)
 {
-    struct key_step *steps = arena_alloc(of->arena, d.count * sizeof *steps);
+    unsigned count = d.count + d.equal_count;
+    struct key_step *steps = arena_alloc(of->arena, count * sizeof *steps);
 
-    for (unsigned i = 0; i < d.count; i++)
-        steps[i] = d.values[i].len > 0
+    for (unsigned i = 0; i < count; i++)
+        steps[i] = d.values[i].len > 0 || i >= d.count
                        ? (struct key_step){"set", key, d.values[i]}
                        : (struct key_step){"delete", key, {.name = d.values[i].name}};
-    return store_write(of->session, steps, d.count, NULL);
+    return store_write(of->session, steps, count, NULL);
 }
 
-uint32_t properties_set(struct subject *of, enum property_set set, struct proplist list,
-                        bool only_check)
+static uint32_t try_set(struct subject *of, enum property_set set, struct proplist list,
+                        uint64_t changed_index, bool only_check)
 {
     struct proplist_builder present;
     struct differences d = {0};
@@ -161,8 +182,39 @@ uint32_t properties_set(struct subject *of, enum property_set set, struct propli
     if (set == PROPERTIES_PRIVATE && of->kind != HANDLE_RESOURCE)
         return only_check ? ERROR_SUCCESS : key_set(of, properties_key(of), d);
     if (of->kind != HANDLE_NONE)
-        return object_set(of, set, d, only_check);
+        return object_set(of, set, d, changed_index, only_check);
     if (of->type.agent == NULL)
         return ERROR_RESOURCE_PROPERTY_UNCHANGEABLE;
     return only_check ? ERROR_SUCCESS : key_set(of, key_path_of_type(of->type.name, of->arena), d);
+}
+
+/* Read the object anew. A network's settings count as the cluster's, whose index is read first. */
+static uint32_t subject_refresh(struct subject *of, uint64_t *ret_changed_index)
+{
+    const struct object o = object_of(of);
+    const struct value *cluster = NULL;
+    uint32_t code = of->kind == HANDLE_NETWORK
+                        ? object_look_up(of->session, HANDLE_CLUSTER, NULL, of->arena, &cluster)
+                        : ERROR_SUCCESS;
+
+    of->group = NULL;
+    if (code == ERROR_SUCCESS)
+        code = object_fetch(&o, of->arena, &of->answer);
+    *ret_changed_index = value_number(cluster != NULL ? cluster : of->answer, "changed_index");
+    return code;
+}
+
+uint32_t properties_set(struct subject *of, enum property_set set, struct proplist list,
+                        bool only_check)
+{
+    uint64_t changed_index = value_number(of->answer, "changed_index");
+    uint32_t code = ERROR_REVISION_MISMATCH;
+
+    for (unsigned i = 0; code == ERROR_REVISION_MISMATCH && i < TRIES_MAX; i++) {
+        code = i > 0 || of->kind == HANDLE_NETWORK ? subject_refresh(of, &changed_index)
+                                                   : ERROR_SUCCESS;
+        if (code == ERROR_SUCCESS)
+            code = try_set(of, set, list, changed_index, only_check);
+    }
+    return code;
 }

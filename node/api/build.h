@@ -32,8 +32,6 @@ uint32_t build_command(struct building *b, const struct method *m);
 void build_warn(struct building *b, const char *text);
 /* change.c: return whether a command that is answered with `code` has been accepted. */
 bool change_succeeds(uint32_t code);
-/* change.c: serve_change() for a call about a resource, after a search for its type. */
-void serve_change_of_type(const struct request *r, const struct type_found *found);
 
 /* For the table: m->build of changing calls. */
 uint32_t build_cluster_set(struct building *b);
@@ -74,6 +72,9 @@ uint32_t build_registry_write(struct building *b); /* registry.c */
  * for a new resource of type `name`, the second for a resource that exists. */
 uint32_t build_by_new_type(struct building *b, const char *name);
 uint32_t build_by_present_type(struct building *b);
+/* Return whether the command of a resource.set with `params` depends on the present settings of
+ * `r`. `r` is NULL if this copy of the state lacks the resource. */
+bool build_reads_resource(const struct value *params, const struct resource *r);
 /* Get the property `name` of b->cmd, or of `cmd`; NULL if the command does not set it. */
 const struct property *build_given(const struct building *b, const char *name);
 const struct property *build_given_in(const struct command *cmd, const char *name);

@@ -232,19 +232,49 @@ uint32_t build_by_new_type(struct building *b, const char *name)
     return code != 0 ? code : finish(b, type, type, NULL);
 }
 
-/* However old this copy of the state is, the type is right, since it never changes. A resource that
- * the copy does not have yet is left to the state machine, unless a mask might become its
- * secret there. */
+bool build_reads_resource(const struct value *params, const struct resource *r)
+{
+    const struct value *map = value_get_map(params, "properties");
+    const struct type *t = r != NULL ? type_find(r->type) : NULL;
+
+    for (uint32_t i = 0; map != NULL && i < map->len; i++) {
+        const char *name = map->pairs[i].key.type == VALUE_STR ? map->pairs[i].key.str : "";
+
+        /* With these, a budget follows from other properties: default_budget.c. */
+        if (name_equal(name, "StopCommand") ||
+            (name_equal(name, "TerminateBudget") && map->pairs[i].value.type == VALUE_STR) ||
+            (!property_is_common(name) && (t == NULL || t->driver != NULL)))
+            return true;
+    }
+    return secrets_mask_is_in(params);
+}
+
+/* Have the cluster refuse the command unless the resource is still as this copy has it; retry.h
+ * then builds it again. If this copy lacks the resource, nothing can be checked, so the command
+ * must not find one either. */
+static uint32_t expect_as_read(struct building *b, const struct resource *r)
+{
+    if (b->rehearses ? !secrets_mask_is_in(b->params) : !build_reads_resource(b->params, r))
+        return 0;
+    if (!b->rehearses && b->cmd.expect == 0 && cluster_level(state_of(b)) >= CHANGED_LEVEL) {
+        b->cmd.expect = r != NULL ? r->changed_index : UINT64_MAX;
+        return 0;
+    }
+    if (r != NULL)
+        return 0;
+    snprintf(b->fault, sizeof b->fault, "%.200s", b->cmd.name);
+    return ERROR_RESOURCE_NOT_FOUND;
+}
+
+/* However old this copy of the state is, the type is right, since it never changes. */
 uint32_t build_by_present_type(struct building *b)
 {
     const struct resource *r = cluster_resource_by_name(state_of(b), b->cmd.name);
     const struct type *former = r != NULL ? kept_type(b, r->type) : NULL, *type;
-    uint32_t code;
+    uint32_t code = expect_as_read(b, r);
 
-    if (r == NULL && secrets_mask_is_in(b->params)) {
-        snprintf(b->fault, sizeof b->fault, "%.200s", b->cmd.name);
-        return ERROR_RESOURCE_NOT_FOUND;
-    }
+    if (code != 0)
+        return code;
     if (former == NULL)
         return 0;
     type = newest_type(b, r->type, former);

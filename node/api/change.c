@@ -15,6 +15,7 @@
 #include "node/api/connection.h"
 #include "node/api/handlers.h"
 #include "node/api/private.h"
+#include "node/api/retry.h"
 #include "node/api/rights.h"
 #include "node/api/staying.h"
 #include "node/relay.h"
@@ -51,6 +52,7 @@ struct submitted {
     const struct method *method;
     struct lent_client lent; /* Id 0: the call came with a client id. */
     char *warning;           /* Owned; NULL: none. */
+    struct retry *retry;     /* Owned; NULL: the call is not tried again. */
 };
 
 bool change_succeeds(uint32_t code)
@@ -94,7 +96,11 @@ static void change_answer(uint32_t code, const struct reply *reply, void *data)
 
     if (p->lent.id != 0 && code == 0)
         take_back(p->api, p->lent);
-    if (code == ERROR_CLUSTER_NO_QUORUM && api_tell_refusal(p->api, refusal, sizeof refusal)) {
+    if (code == 0 && reply->code == ERROR_REVISION_MISMATCH && p->retry != NULL) {
+        retry_after_refusal(p->retry);
+        p->retry = NULL;
+    } else if (code == ERROR_CLUSTER_NO_QUORUM &&
+               api_tell_refusal(p->api, refusal, sizeof refusal)) {
         rpc_reply_error(p->request, code, refusal);
     } else if (code != 0) {
         rpc_reply_error(p->request, code,
@@ -112,14 +118,21 @@ static void change_answer(uint32_t code, const struct reply *reply, void *data)
         rpc_reply(p->request, &result);
         bytes_release(&result);
     }
+    retry_free(p->retry);
     free(p->warning);
     free(p);
 }
 
-static void submit(struct building *b, const struct request *r)
+static void submit(struct building *b, const struct request *r, struct retry *t)
 {
     struct submitted *p = xcalloc(1, sizeof *p);
+    unsigned timeout_ms = api_timeout(b->params);
 
+    if (t != NULL && t->refusals > 0) {
+        b->cmd.client = retry_client(t, b->cmd.client);
+        timeout_ms = retry_left_ms(t);
+    }
+    p->retry = t;
     p->api = b->api;
     p->request = r->rpc;
     p->method = r->method;
@@ -138,8 +151,9 @@ static void submit(struct building *b, const struct request *r)
                  author_name(replica_cluster(b->api->config.replica), &r->caller->author).text,
                  r->caller->author.address, r->method->name,
                  b->cmd.name != NULL ? b->cmd.name : "");
-    if (!relay_change(b->api->config.relay, &b->cmd, api_timeout(b->params), change_answer, p)) {
+    if (!relay_change(b->api->config.relay, &b->cmd, timeout_ms, change_answer, p)) {
         rpc_reply_error(r->rpc, ERROR_INVALID_PARAMETER, "the call is too large");
+        retry_free(t);
         free(p->warning);
         free(p);
     }
@@ -165,10 +179,10 @@ static uint32_t check_safety(struct building *b)
 
 void serve_change(const struct request *r)
 {
-    serve_change_of_type(r, NULL);
+    change_try(r, NULL, NULL);
 }
 
-void serve_change_of_type(const struct request *r, const struct type_found *found)
+void change_try(const struct request *r, const struct type_found *found, struct retry *t)
 {
     const struct cluster *c = replica_cluster(r->api->config.replica);
     struct building b = {.api = r->api, .params = r->params, .found = found};
@@ -190,9 +204,11 @@ void serve_change_of_type(const struct request *r, const struct type_found *foun
         code = build_check_instructions(&b);
     if (code == 0)
         code = check_safety(&b);
-    if (code == 0)
-        submit(&b, r);
-    else
+    if (code == 0) {
+        submit(&b, r, t);
+    } else {
         rpc_reply_error(r->rpc, code, b.fault[0] != '\0' ? b.fault : NULL);
+        retry_free(t);
+    }
     arena_release(&b.arena);
 }

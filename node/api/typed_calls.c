@@ -8,6 +8,7 @@
 #include "node/api/handlers.h"
 #include "node/api/held.h"
 #include "node/api/private.h"
+#include "node/api/retry.h"
 #include "node/api/secrets.h"
 #include "node/api/type_search.h"
 #include "node/relay.h"
@@ -96,6 +97,15 @@ void serve_type(const struct request *r)
 
 /* ------------------------------------------------ resource.create, resource.set */
 
+/* A caller that gives `expect` wants to hear of a conflict. */
+static void change(const struct request *r, const struct type_found *found)
+{
+    bool retries =
+        r->method->command == COMMAND_RESOURCE_SET && !param_is_given(r->params, "expect");
+
+    change_try(r, found, retries ? retry_new(r, found) : NULL);
+}
+
 static void on_found_to_change(const struct type_found *found, void *data)
 {
     struct held *h = data;
@@ -103,7 +113,7 @@ static void on_found_to_change(const struct type_found *found, void *data)
     if (h->request.api->closing)
         rpc_reply_error(h->request.rpc, ERROR_CLUSTER_NODE_SHUTTING_DOWN, NULL);
     else
-        serve_change_of_type(&h->request, found);
+        change(&h->request, found);
     held_free(h);
 }
 
@@ -132,15 +142,18 @@ static bool is_described_enough(struct held *h, const char *type)
     return true;
 }
 
-/* Go on even if this copy could not catch up: the change itself tells the caller what is wrong. But
- * a mask must not stand for a secret that has been replaced since. */
+/* Go on even if this copy could not catch up, as long as the command can expect what is read of the
+ * resource: the change itself tells the caller what is wrong. But an old copy may lack the secret
+ * that a mask stands for. */
 static void on_caught_up(uint32_t code, void *data)
 {
     struct held *h = data;
     const struct request *r = &h->request;
     const struct resource *of = cluster_resource_by_name(state_of(r), text_in(r, "name"));
+    bool can_expect =
+        cluster_level(state_of(r)) >= CHANGED_LEVEL && !param_is_given(r->params, "expect");
 
-    if (code != 0 && secrets_mask_is_in(r->params)) {
+    if (code != 0 && (!can_expect || secrets_mask_is_in(r->params))) {
         rpc_reply_error(r->rpc, code, NULL);
         held_free(h);
     } else if (code == 0 && !r->api->closing && of != NULL && type_is_member(of->type) &&
@@ -151,18 +164,15 @@ static void on_caught_up(uint32_t code, void *data)
     }
 }
 
-/* The budget of a resource with a driver follows from its present properties (default_budget.c), so
- * this copy must have the changes that were made through other nodes. The same holds for
- * the secrets that masks stand for. */
+/* A command that depends on the present settings is built from a copy that has the changes which
+ * were made through other nodes. */
 void serve_resource_set(const struct request *r)
 {
     const struct resource *of = cluster_resource_by_name(state_of(r), text_in(r, "name"));
-    const struct type *t = of != NULL ? type_find(of->type) : NULL;
 
-    if (cluster_level(state_of(r)) < TYPES_LEVEL ||
-        (t != NULL && t->driver == NULL && !secrets_mask_is_in(r->params)))
-        serve_change(r);
-    else
+    if (build_reads_resource(r->params, of))
         relay_read(r->api->config.relay, search_ms(r) < CATCH_UP_MS ? search_ms(r) : CATCH_UP_MS,
                    on_caught_up, held_new(r));
+    else
+        change(r, NULL);
 }
