@@ -214,7 +214,7 @@ def test_the_status_and_the_log_of_a_process_are_struck(site):
 @pytest.mark.parametrize("kind", ["process", "script"])
 def test_a_log_stays_masked_after_its_secret_is_gone(site, kind):
     name, prints = f"former-{kind}", 'echo "uses $(cat $CREDENTIALS_DIRECTORY/A)"; exit 1'
-    script = site.program(name, f'#!/bin/sh\n[ "$1" = online ] || exit 0\n{prints}\n')
+    script = site.program(name, f'#!/bin/sh\n[ "$1" != terminate ] || exit 0\n{prints}\n')
     runs = {"CommandLine": prints} if kind == "process" else {"ScriptFilepath": str(script)}
     site.create(name, kind, Secrets=f"A={MARK}-former", **runs)
     site.start(name, "Failed")
