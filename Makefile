@@ -260,6 +260,10 @@ $(BUILD)/tests/unit-consensus: $(call tests_of,consensus) $(CONSENSUS) $(NET) $(
 # Random lives of a log on real files: tests/log_lives/main.c.
 $(BUILD)/tests/log-lives: $(call tests_of,log_lives) $(CONSENSUS) $(NET) $(BASE)
 	$(call link,$(LIBS_NODE))
+# The daemon with a fault in its state machine: tests/planted/crash.c.
+$(BUILD)/tests/holdfastd-planted: $(call tests_of,planted) $(BUILD)/node/main.o $(NODE) $(CONSENSUS) \
+        $(RESOURCES) $(GROUPMGR) $(NET) $(BASE)
+	$(call link,-Wl$(comma)--wrap=cluster_apply $(LIBS_NODE))
 $(BUILD)/tests/unit-resources: $(call tests_of,resources) $(RESOURCES) $(NET) $(BASE) \
         $(call objects,resources/driver/driver.c resources/driver/program.c resources/driver/secrets.c) | $(OUT)/holdfast-monitor $(DRIVERS)
 	$(call link,$(LIB_criterion) $(LIB_uv) $(LIB_tls))
@@ -302,7 +306,8 @@ $(BUILD)/tests/toml-reprint: $(call objects,tests/cluster/toml_reprint.c $(wildc
 
 .PHONY: test test-all tests-build corpora-build clusters-build objects
 corpora-build: $(addprefix $(BUILD)/tests/corpus-,$(CORPORA))
-clusters-build: build manuals faults-build chaos-build floods-build python-build toml-build
+clusters-build: build manuals faults-build chaos-build floods-build python-build toml-build \
+                $(BUILD)/tests/holdfastd-planted
 tests-build: clusters-build corpora-build $(UNITS) $(BUILD)/tests/play-scenarios $(BUILD)/tests/sim/sim \
              $(BUILD)/tests/log-lives $(BUILD)/tests/bench/groupmgr
 # Every file of the product, for a look at another compiler's warnings.
@@ -573,7 +578,7 @@ help:
 	@echo "make bench      commits and reads per second, beside bare libraft and etcd"
 	@echo "make bench-failover  from a fault to running elsewhere; CASE=, RUNS=, PROFILE="
 	@echo "make bench-groupmgr  what decisions cost with 8,000 groups on 64 nodes"
-	@echo "make upgrade    nodes of an earlier version beside today's"
+	@echo "make upgrade    nodes of each release beside today's"
 	@echo "make bench-sizes  a cluster of 8,192 groups and 65,536 resources: no lease lost, no group Failed"
 	@echo "make bench-processes  1,000 processes on one node: running in 10 s, idle at 3 % of a core"
 	@echo "make bench-floods  thousands of callers that misbehave, SECONDS=60 each: no lease lost"
@@ -794,10 +799,14 @@ model:
 	@nice -n 10 scripts/model $(ONLY)
 
 # ---- upgrades
-# Nodes of 0.1.0 (level 2) beside today's, which scripts/released builds from the history.
+# Nodes of each release beside today's, which scripts/released builds from the history.
+# `make upgrade ONLY=3` takes the release with that functional level.
 .PHONY: upgrade
 upgrade:
 	@scripts/deps --check --test-all
 	@+$(SUBMAKE) MODE=release build build/release/tests/sim/sim
-	@released=$$(scripts/released) && HOLDFAST_RELEASED=$$released HOLDFAST_TEST_MODE=release \
-	    /usr/bin/python3 -m pytest -q -p no:cacheprovider tests/upgrade
+	@status=0; for level in $(or $(ONLY),$$(scripts/released --list)); do \
+	    echo "0.1.0 (level $$level):"; \
+	    released=$$(scripts/released $$level) && HOLDFAST_RELEASED=$$released HOLDFAST_TEST_MODE=release \
+	        $(PYTEST) tests/upgrade || status=1; \
+	done; exit $$status

@@ -193,14 +193,14 @@ static void configure(struct consensus *c, const struct consensus_config *config
 }
 
 /* Finish a cut of the log (cut.h) that the former process had begun. */
-static uint32_t finish_cut(struct consensus *c, const char *dir, char **ret_why)
+static uint32_t finish_cut(struct acked *acked, const char *dir, char **ret_why)
 {
-    uint64_t cut = acked_cut(c->acked);
+    uint64_t cut = acked_cut(acked);
     uint32_t code;
 
     if (cut == 0)
         return 0;
-    if (acked_index(c->acked) >= cut) { /* The mark is lowered before a cut begins. */
+    if (acked_index(acked) >= cut) { /* The mark is lowered before a cut begins. */
         *ret_why = xasprintf("%s/acknowledged is corrupt: it says that the log was to be cut off "
                              "at entry %llu, and also that this node has acknowledged that entry",
                              dir, (unsigned long long)cut);
@@ -209,26 +209,24 @@ static uint32_t finish_cut(struct consensus *c, const char *dir, char **ret_why)
     code = segments_repair(dir, cut, ret_why);
     if (code != 0)
         return code;
-    code = acked_set_cut(c->acked, 0);
+    code = acked_set_cut(acked, 0);
     if (code != 0)
         *ret_why = xasprintf("%s/acknowledged: %s", dir, error_text(code));
     return code;
 }
 
-/* Open the data folder, and do the checks that do not need libraft. */
-static uint32_t open_disk(struct consensus *c, const struct consensus_config *config,
-                          char **ret_why)
+uint32_t consensus_open_folder(const char *dir, struct acked **acked, char **ret_why)
 {
-    uint32_t code = acked_open(config->dir, &c->acked);
+    uint32_t code = acked_open(dir, acked);
 
     if (code != 0) {
-        *ret_why = xasprintf("%s/acknowledged: %s", config->dir, error_text(code));
+        *ret_why = xasprintf("%s/acknowledged: %s", dir, error_text(code));
         return code;
     }
-    code = finish_cut(c, config->dir, ret_why);
+    code = finish_cut(*acked, dir, ret_why);
     if (code == 0)
-        code = segments_close_left(config->dir, acked_open_segment(c->acked), ret_why);
-    return code != 0 ? code : disk_check(config->dir, acked_index(c->acked), ret_why);
+        code = segments_close_left(dir, acked_open_segment(*acked), ret_why);
+    return code != 0 ? code : disk_check(dir, acked_index(*acked), ret_why);
 }
 
 static bool has_room(uint64_t bytes, void *data)
@@ -318,7 +316,7 @@ uint32_t consensus_open(uv_loop_t *loop, const struct consensus_config *config,
     c->io.version = 2;
     state_machine_init(&c->fsm, c);
     heap_bound();
-    uint32_t code = open_disk(c, config, ret_why);
+    uint32_t code = consensus_open_folder(config->dir, &c->acked, ret_why);
     if (code != 0)
         goto free_all;
     c->transport = connections_open(c, config);

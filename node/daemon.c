@@ -81,6 +81,8 @@ static void open_core(struct daemon *d)
                                  .disk = data_dir_disk(d->folder),
                                  .address = config_self(d->config)->address,
                                  .election_ms = t->election_ms,
+                                 .salvaged = d->recovery.salvaged,
+                                 .recovers = d->recovery.pending,
                                  .data = d};
     machine_id_read(d->config->data_dir, &pulse.place);
 

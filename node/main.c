@@ -12,6 +12,7 @@
 #include "base/error.h"
 #include "base/log.h"
 #include "base/memory.h"
+#include "base/scan.h"
 #include "base/text.h"
 #include "base/version.h"
 #include "consensus/consensus.h"
@@ -22,21 +23,27 @@
 #include "node/daemon_supervisor.h"
 #include "node/farewell.h"
 #include "node/notify.h"
+#include "node/salvage.h"
 #include "node/web_user.h"
 #include "resources/run/self.h"
 
 static const char usage[] =
     "usage: holdfastd [--config FILE] [--check | --print] [--foreground] [--log-format FORMAT]\n"
+    "       holdfastd [--config FILE] --salvage [--before ENTRY] [--yes]\n"
     "\n"
     "The daemon of a Holdfast cluster: one runs on every node.\n"
     "\n"
     "  --config FILE   what this node is; see docs/configuration.md. Without it,\n"
-    "                  --check and --print read " CONFIG_DEFAULT "\n"
+    "                  --check, --print and --salvage read " CONFIG_DEFAULT "\n"
     "  --check         only check the file: every error is printed with its line\n"
     "  --print         check it, and print what programs want to know of it\n"
     "  --foreground    keep no parent that starts the daemon again when it dies\n"
     "                  (also without it where systemd started this program)\n"
     "  --log-format FORMAT  text, json or journal, instead of log_format of the file\n"
+    "  --salvage       find the entry of the log that crashes the daemon, and show what\n"
+    "                  is lost without it; see docs/when-things-fail.md\n"
+    "  --before ENTRY  with --salvage: drop this entry, too, and all after it\n"
+    "  --yes           with --salvage: copy the data, and cut the log off\n"
     "  --help          this text\n"
     "  --version       the version\n"
     "\n"
@@ -201,12 +208,29 @@ static int check_file(const char *path, struct config *config)
     return 0;
 }
 
+/* Read the argument of --before; prints what is wrong. */
+static bool read_entry(const char *text, uint64_t *ret)
+{
+    if (scan_u64(&text, ret) && *text == '\0' && *ret != 0)
+        return true;
+    fputs("holdfastd: --before takes the number of an entry, as --salvage prints it\n", stderr);
+    return false;
+}
+
+static int salvage_node(const struct config *config, struct salvage_request request)
+{
+    return library_fits() ? salvage_run(config, request) : EXIT_CONFIG;
+}
+
 static const struct option options[] = {
     {"config", required_argument, NULL, 'c'},
     {"check", no_argument, NULL, 'k'},
     {"print", no_argument, NULL, 'p'},
     {"foreground", no_argument, NULL, 'f'},
     {"log-format", required_argument, NULL, 'F'},
+    {"salvage", no_argument, NULL, 's'},
+    {"before", required_argument, NULL, 'b'},
+    {"yes", no_argument, NULL, 'y'},
     {"help", no_argument, NULL, 'h'},
     {"version", no_argument, NULL, 'V'},
     {0},
@@ -215,7 +239,8 @@ static const struct option options[] = {
 int main(int argc, char **argv)
 {
     const char *path = NULL, *log_format = NULL;
-    bool check = false, print = false, foreground = false;
+    bool check = false, print = false, foreground = false, salvage = false;
+    struct salvage_request request = {0};
     struct config config;
     char version[VERSION_BYTES_MAX + 1];
     int option;
@@ -237,6 +262,16 @@ int main(int argc, char **argv)
         case 'F':
             log_format = optarg;
             break;
+        case 's':
+            salvage = true;
+            break;
+        case 'b':
+            if (!read_entry(optarg, &request.before))
+                return 2;
+            break;
+        case 'y':
+            request.confirmed = true;
+            break;
         case 'h':
             fputs(usage, stdout);
             return 0;
@@ -254,9 +289,15 @@ int main(int argc, char **argv)
                 argv[optind]);
         return 2;
     }
+    if (salvage ? check || print : request.confirmed || request.before != 0) {
+        fputs("holdfastd: --before and --yes need --salvage, which does not go with --check or "
+              "--print\n",
+              stderr);
+        return 2;
+    }
     /* A bare `holdfastd` starts no node: somebody who only tries the command must not get a
      * daemon that runs outside its systemd unit. */
-    if (path == NULL && (check || print))
+    if (path == NULL && (check || print || salvage))
         path = CONFIG_DEFAULT;
     if (path == NULL) {
         fputs("holdfastd: --config FILE is needed to run a node; try holdfastd --help\n", stderr);
@@ -269,7 +310,9 @@ int main(int argc, char **argv)
         config_release(&config);
         return 0;
     }
-    int status = check ? check_file(path, &config) : serve(&config, foreground, log_format);
+    int status = check     ? check_file(path, &config)
+                 : salvage ? salvage_node(&config, request)
+                           : serve(&config, foreground, log_format);
     config_release(&config);
     return status;
 }

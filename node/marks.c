@@ -475,9 +475,15 @@ static void explain_owed(struct marks *m, uint64_t now)
         m->owed.index, m->owed.term);
 }
 
+static bool awaits_recovery(const struct marks *m)
+{
+    return m->config.salvaged && !m->config.recovers;
+}
+
 bool marks_is_waiting(const struct marks *m)
 {
-    return m->explained && (m->phase < PHASE_RELEASED || waits_for_longer_log(m));
+    return awaits_recovery(m) ||
+           (m->explained && (m->phase < PHASE_RELEASED || waits_for_longer_log(m)));
 }
 
 /* Speak to all other nodes that are connected. Until raft is released, repeat this: the voters may
@@ -550,6 +556,8 @@ static void step(struct marks *m)
 {
     uint64_t now = clock_boot_ms();
 
+    if (awaits_recovery(m))
+        return;
     if (m->phase == PHASE_ASKING || m->phase == PHASE_TELLING)
         reach_out(m);
     struct count c = count_others(m, now);
@@ -671,7 +679,8 @@ void marks_start(struct marks *m, struct consensus *consensus)
     m->began_ms = clock_boot_ms();
     peers_tell_address(m->config.peers, false);
     look_at_log(m);
-    check_own(m);
+    if (!m->config.salvaged)
+        check_own(m);
     if (m->phase == PHASE_ASKING)
         step(m);
     uv_timer_start(&m->timer, on_timer, STEP_MS, 0);

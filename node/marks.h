@@ -84,6 +84,9 @@ struct marks_config {
     const char *disk;
     const char *address;
     unsigned election_ms;
+    /* The log was cut off on purpose (salvage.h), so it is shorter than the marks say. Unless this
+     * start `recovers` the cluster, the node asks nobody and is never released. */
+    bool salvaged, recovers;
     /* See peers_config.label_of. */
     const char *(*label_of)(uint32_t id, void *data);
     /* This node's mark is in place: raft may take part. Called once. */

@@ -18,6 +18,7 @@
 #include "node/small_file.h"
 
 #define FILE_NAME "recover"
+#define SALVAGED_NAME "salvaged" /* In raft/, so that it goes wherever the log goes. */
 enum {
     PROPOSE_TIMEOUT_MS = 10000,
     VALID_MS = 60000, /* A confirmation expires after this time if nothing has begun. */
@@ -36,6 +37,27 @@ uint32_t recovery_confirm(const char *data_dir, uint32_t epoch, uint32_t highest
     if (code != 0) /* The failed write may have left the file. */
         small_file_remove(data_dir, FILE_NAME);
     return code;
+}
+
+uint32_t recovery_note_salvage(const struct data_dir *folder)
+{
+    char text[32];
+
+    snprintf(text, sizeof text, "epoch %" PRIu32 "\n", data_dir_epoch(folder));
+    return small_file_write(data_dir_raft_dir(folder), SALVAGED_NAME, text);
+}
+
+/* The file counts until the folder has a later epoch. A damaged one counts, too. */
+static bool is_salvaged(const struct data_dir *folder)
+{
+    char *text = small_file_read(data_dir_raft_dir(folder), SALVAGED_NAME);
+    const char *at = text;
+    uint32_t epoch;
+    bool counts = text != NULL && (!scan_text(&at, "epoch ") || !scan_u32(&at, &epoch) ||
+                                   epoch >= data_dir_epoch(folder));
+
+    free(text);
+    return counts;
 }
 
 uint32_t recovery_begin(const struct recovery *r, char **ret_why)
@@ -136,6 +158,10 @@ uint32_t recovery_open(const char *data_dir, struct data_dir *folder, unsigned l
         (struct recovery){.data_dir = data_dir, .folder = folder, .epoch = data_dir_epoch(folder)};
     uint32_t code = read_file(ret, ret_why);
 
+    ret->salvaged = is_salvaged(folder);
+    if (code == 0 && ret->salvaged && !ret->pending)
+        log_warn("recovery", "the log of this node was cut off by `holdfastd --salvage`: the node "
+                             "takes no part until you run `holdfast cluster recover` on it");
     if (code != 0 || !ret->pending)
         return code;
     log_warn("recovery",
@@ -180,6 +206,8 @@ uint32_t recovery_on_command(struct recovery *r, const struct command *cmd, uint
     if (cmd->kind != COMMAND_CLUSTER_RECOVER || !r->pending || reached < r->epoch)
         return 0;
     code = data_dir_set_epoch(r->folder, r->epoch);
+    if (code == 0 && r->salvaged)
+        code = small_file_remove(data_dir_raft_dir(r->folder), SALVAGED_NAME);
     if (code == 0)
         code = small_file_remove(r->data_dir, FILE_NAME);
     if (code != 0)

@@ -49,6 +49,7 @@ struct recovery {
     bool pending;              /* A recovery is to be done, and not at stage 6 yet. */
     uint32_t lease_ms;         /* The longest lease of the old epoch; 0: not told. */
     uint32_t highest;          /* The highest id in the configuration that is given up. */
+    bool salvaged;             /* The log was cut off in the folder's epoch: salvage.h. */
     bool proposed;             /* Stage 4 is under way. */
 };
 
@@ -61,6 +62,9 @@ uint32_t recovery_open(const char *data_dir, struct data_dir *folder, unsigned l
  * If this returns 0 the confirmation is durable; else nothing will be done. */
 uint32_t recovery_confirm(const char *data_dir, uint32_t epoch, uint32_t highest,
                           uint32_t lease_ms);
+/* Note that entries are about to be cut off that this node has acknowledged. From then on it must
+ * not take part until it begins a new epoch. Returns 0 once that is durable, or a code. */
+uint32_t recovery_note_salvage(const struct data_dir *folder);
 /* End of stage 2, at the last moment before stage 3. Returns as recovery_open(). */
 uint32_t recovery_begin(const struct recovery *r, char **ret_why);
 

@@ -355,7 +355,9 @@ void survey_write(struct survey *s, struct sink *sink)
     sink_map(sink, 13);
     sink_kv_str(sink, "name", cluster_name(s->state));
     sink_kv_str(sink, "node", name_of(s, s->config.self, room));
-    sink_kv_uint(sink, "epoch", cluster_epoch(s->state));
+    sink_kv_uint(sink, "epoch",
+                 cluster_epoch(s->state) > s->config.epoch ? cluster_epoch(s->state)
+                                                           : s->config.epoch);
     sink_kv_uint(sink, "last_term", s->end.term);
     sink_kv_uint(sink, "last_index", s->end.index);
     sink_kv_uint(sink, "committed_index", s->end.committed);

@@ -123,6 +123,7 @@ static void survey(struct recovering *c)
                                    .peers = a->config.peers,
                                    .state = replica_cluster(a->config.replica),
                                    .self = a->config.self,
+                                   .epoch = a->config.epoch,
                                    .self_witness = a->config.witness,
                                    .self_waiting = marks_is_waiting(a->config.marks),
                                    .closing = &a->closing};

@@ -95,7 +95,7 @@ static void transport_end(struct raft_uv_transport *t, raft_uv_transport_close_c
     cb(t);
 }
 
-/* As open_disk() in consensus.c. */
+/* As consensus_open_folder() in consensus.c. */
 static void mend_folder(struct log *l)
 {
     const char *dir = l->life->dir;

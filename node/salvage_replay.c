@@ -1,0 +1,246 @@
+/* Applies and reads a log in child processes, which may crash. */
+#include <errno.h>
+#include <inttypes.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/mman.h>
+#include <sys/time.h>
+#include <sys/wait.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "base/clean.h"
+#include "base/clock.h"
+#include "base/error.h"
+#include "base/memory.h"
+#include "consensus/batch.h"
+#include "net/msgpack.h"
+#include "node/replica.h"
+#include "node/salvage_private.h"
+
+enum {
+    ENDLESS_S = 30,   /* Processor time after which an entry counts as an endless loop. */
+    EXIT_REFUSED = 3, /* A sanitizer that finds a fault exits with 1. */
+};
+
+/* Returns the child's pid, 0 in the child, or -1 after printing why. */
+static pid_t child_begin(void)
+{
+    fflush(NULL);
+    signal(SIGCHLD, SIG_DFL);
+    pid_t pid = fork();
+    if (pid < 0)
+        fprintf(stderr, "holdfastd: cannot start a process: %s\n", strerror(errno));
+    return pid;
+}
+
+static int child_wait(pid_t pid)
+{
+    int status = 0;
+
+    while (waitpid(pid, &status, 0) < 0 && errno == EINTR)
+        continue;
+    return status;
+}
+
+/* Have SIGPROF end this process if the next step does not end. */
+static void limit_time(void)
+{
+    setitimer(ITIMER_PROF, &(struct itimerval){.it_value.tv_sec = ENDLESS_S}, NULL);
+}
+
+/* -------------------------------------------------------------------- applying */
+
+static void refuse(const char *message, void *data) __attribute__((noreturn));
+static void refuse(const char *message, void *data)
+{
+    const struct replay_result *progress = data;
+
+    fprintf(stderr,
+            "holdfastd: this node cannot go on at entry %" PRIu64 ": %s. That is no crash: use "
+            "the newest programs that the cluster has run, or try another node\n",
+            progress->entry, message);
+    _exit(EXIT_REFUSED);
+}
+
+static void on_command(const struct command *cmd, const struct reply *reply, void *data)
+{
+    (void)cmd;
+    (void)reply;
+    (void)data;
+}
+
+static void on_step(void *data)
+{
+    (void)data;
+}
+
+static void apply_entry(struct replica *r, const void *data, size_t len, uint64_t position,
+                        struct replay_result *progress)
+{
+    struct batch_cursor cursor;
+    struct batch_header header;
+    const uint8_t *command;
+
+    if (!batch_open(&cursor, data, len, &header))
+        refuse("the entry is not readable by this version", progress);
+    while (batch_next(&cursor, &command, &len))
+        replica_apply(r, position, header.stamp_ms, command, len, NULL);
+    if (cluster_level(replica_cluster(r)) > LEVEL_MAX)
+        refuse("it raises the functional level above that of these programs", progress);
+    replica_applied(r, position);
+}
+
+/* What has fallen due meanwhile happens with the next command, and may be what crashes. */
+static void rehearse_recovery(struct replica *r, const struct replay_node *node)
+{
+    struct command cmd = {
+        .kind = COMMAND_CLUSTER_RECOVER,
+        .recover = {.node = node->id, .epoch = node->epoch + 1, .disk = node->disk}};
+    struct reply reply;
+
+    cluster_apply(replica_cluster(r), clock_wall_ms(), &cmd, &reply);
+}
+
+/* Before each step, note in `progress` what a crash would mean. */
+static void replay(const struct offline_log *log, const struct replay_node *node, uint64_t last,
+                   struct replay_result *progress)
+{
+    struct replica_listener listener = {.command = on_command,
+                                        .applied = on_step,
+                                        .restored = on_step,
+                                        .diverged = refuse,
+                                        .data = progress};
+    struct replica *r = replica_new(node->name, node->id, &listener);
+    uint64_t position = 0;
+    const uint8_t *state;
+    const void *data;
+    size_t len;
+
+    progress->end = REPLAY_SNAPSHOT;
+    progress->entry = offline_log_first(log) - 1;
+    if (offline_log_snapshot(log, &position, &state, &len) && replica_restore(r, state, len) != 0)
+        refuse("this version cannot read the state in the snapshot", progress);
+    progress->end = REPLAY_ENTRY;
+    for (uint64_t index = offline_log_first(log); index <= last; index++) {
+        progress->entry = index;
+        limit_time();
+        if (offline_log_entry(log, index, &data, &len))
+            apply_entry(r, data, len, ++position, progress);
+    }
+    progress->end = REPLAY_RECOVERY;
+    limit_time();
+    rehearse_recovery(r, node);
+    progress->end = REPLAY_DONE;
+}
+
+static void judge(int status, struct replay_result *r)
+{
+    if (WIFEXITED(status) && WEXITSTATUS(status) == EXIT_REFUSED)
+        r->end = REPLAY_REFUSED;
+    else if (WIFEXITED(status))
+        snprintf(r->how, sizeof r->how, "ends the process with status %d", WEXITSTATUS(status));
+    else if (WTERMSIG(status) == SIGPROF)
+        snprintf(r->how, sizeof r->how, "does not end within %d s", ENDLESS_S);
+    else
+        snprintf(r->how, sizeof r->how, "crashes with signal %d (%s)", WTERMSIG(status),
+                 strsignal(WTERMSIG(status)));
+}
+
+struct replay_result salvage_replay(const struct offline_log *log, const struct replay_node *node,
+                                    uint64_t last)
+{
+    struct replay_result result = {.end = REPLAY_REFUSED};
+    struct replay_result *progress =
+        mmap(NULL, sizeof *progress, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+
+    if (progress == MAP_FAILED)
+        abort(); /* Out of memory: see base/memory.h. */
+    *progress = result;
+    pid_t pid = child_begin();
+    if (pid == 0) {
+        replay(log, node, last, progress);
+        _exit(0);
+    }
+    if (pid > 0) {
+        int status = child_wait(pid);
+        result = *progress;
+        judge(status, &result);
+    }
+    munmap(progress, sizeof *progress);
+    return result;
+}
+
+/* --------------------------------------------------------------------- listing */
+
+/* Get the line for a command; NULL if it is not worth one. Values are left out: they may be
+ * secrets. */
+static const char *line_of(struct arena *a, uint64_t index, uint64_t stamp_ms,
+                           const uint8_t *command, size_t len)
+{
+    time_t seconds = (time_t)(stamp_ms / 1000);
+    const struct value *v;
+    struct command cmd;
+    char time[32] = "";
+    struct tm utc;
+
+    if (msgpack_read(command, len, a, &v) != 0 || command_read(v, a, &cmd) != 0 ||
+        cmd.kind == COMMAND_PULSE)
+        return NULL;
+    if (gmtime_r(&seconds, &utc) != NULL)
+        strftime(time, sizeof time, "%Y-%m-%dT%H:%M:%SZ", &utc);
+    return arena_printf(a, "  entry %" PRIu64 "  %s  %s %s", index, time,
+                        command_kind_name(cmd.kind),
+                        cmd.name != NULL ? text_clean(a, cmd.name, strlen(cmd.name)) : "");
+}
+
+static void list(const struct offline_log *log, uint64_t first, uint64_t last, unsigned lines)
+{
+    char **ring = xcalloc(lines, sizeof *ring);
+    uint64_t count = 0;
+
+    for (uint64_t index = first; index <= last; index++) {
+        struct arena arena = {0};
+        struct batch_cursor cursor;
+        struct batch_header header;
+        const uint8_t *command;
+        const void *data;
+        size_t len;
+
+        limit_time();
+        if (!offline_log_entry(log, index, &data, &len) || !batch_open(&cursor, data, len, &header))
+            continue;
+        while (batch_next(&cursor, &command, &len)) {
+            const char *line = line_of(&arena, index, header.stamp_ms, command, len);
+            if (line == NULL)
+                continue;
+            free(ring[count % lines]);
+            ring[count++ % lines] = xstrdup(line);
+        }
+        arena_release(&arena);
+    }
+    if (count == 0)
+        puts("  none but renewals of leases");
+    if (count > lines)
+        printf("  (%" PRIu64 " earlier ones)\n", count - lines);
+    for (uint64_t i = count > lines ? count - lines : 0; i < count; i++) {
+        puts(ring[i % lines]);
+        free(ring[i % lines]);
+    }
+    free(ring);
+}
+
+void salvage_list(const struct offline_log *log, uint64_t first, uint64_t last, unsigned lines)
+{
+    pid_t pid = child_begin();
+
+    if (pid == 0) {
+        list(log, first, last, lines);
+        fflush(stdout);
+        _exit(0);
+    }
+    if (pid > 0 && child_wait(pid) != 0)
+        puts("  (they cannot be read)");
+}
