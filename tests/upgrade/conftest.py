@@ -1,4 +1,4 @@
-"""Tests that run nodes of the last release beside today's: `make upgrade`."""
+"""Tests that run nodes of the release in HOLDFAST_RELEASED beside today's: `make upgrade`."""
 
 import pathlib
 import sys

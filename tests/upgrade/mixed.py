@@ -1,13 +1,15 @@
-"""A cluster whose nodes run programs of the last release or today's, by choice."""
+"""A cluster whose nodes run programs of a release or today's, by choice."""
 
 import contextlib
 import json
 import os
 import pathlib
 import random
+import re
 import signal
 import subprocess
 
+import pytest
 from harness import TOP, Broken, Client, Cluster, Refused, wait_for
 
 OLD = pathlib.Path(os.environ.get("HOLDFAST_RELEASED", "/nonexistent"))
@@ -15,11 +17,23 @@ NEW = TOP
 BEATS = "while :; do date +%s%N >> {}; sleep 0.05; done"
 
 
+def level_of(top):
+    """The highest functional level that the programs of a checkout know; 0: there is none."""
+    headers = "".join(path.read_text() for path in top.glob("groupmgr/*.h"))
+    return int(re.search(r"\bLEVEL_MAX = (\d+)", headers)[1]) if headers else 0
+
+
+OLD_LEVEL, NEW_LEVEL = level_of(OLD), level_of(NEW)
+KEYS_LEVEL = 3  # Releases below it know only open clusters.
+only_level_2 = pytest.mark.skipif(OLD_LEVEL != 2, reason="of what only 0.1.0 (level 2) lacks")
+
+
 class Mixed(Cluster):
-    """Begins with the programs of `first` on every node."""
+    """Begins with the programs of `first` on every node: secured, if a release can be."""
 
     def __init__(self, count=3, first=OLD, **options):
-        super().__init__(count, secured=False, **options)
+        options.setdefault("secured", first != NEW and level_of(first) >= KEYS_LEVEL)
+        super().__init__(count, **options)
         self.programs = dict.fromkeys(self.names, first)
         self.first = first
 
@@ -31,7 +45,7 @@ class Mixed(Cluster):
 
     def script(self, *args, check=True):
         """`up` and all else that is not of one node: by the first programs."""
-        if self.first != NEW:  # Its clusters are open, and its script has no word for that.
+        if level_of(self.first) < KEYS_LEVEL:  # Its script has no word for an open cluster.
             args = [word for word in args if word != "--open"]
         return self.of(self.first, *args, check=check)
 

@@ -1,6 +1,6 @@
-"""Records the data folder of a node of the last release, for tests/cluster/test_old_data.py.
+"""Records the data folder of a node of a release, for tests/cluster/test_old_data.py.
 
-HOLDFAST_RELEASED=$(scripts/released) /usr/bin/python3 tests/upgrade/record.py FILE.tar.xz
+HOLDFAST_RELEASED=$(scripts/released LEVEL) /usr/bin/python3 tests/upgrade/record.py FILE.tar.xz
 
 The folder has a snapshot and a log after it, with objects of every kind; `told.json` in it is
 what that release answered about them.
@@ -52,7 +52,7 @@ def fill(client):
 
 
 def main(path):
-    with Mixed(1) as c, contextlib.closing(Client(c)) as client:
+    with Mixed(1, secured=False) as c, contextlib.closing(Client(c)) as client:
         fill(client)
         folder = c.dir / "n1"
         wait_for(lambda: list((folder / "raft").glob("snapshot-*")))

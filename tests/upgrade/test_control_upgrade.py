@@ -4,9 +4,10 @@ import contextlib
 
 import pytest
 from harness import Client, Refused
-from mixed import NEW, Mixed
+from mixed import NEW, Mixed, only_level_2
 
 
+@only_level_2
 def test_an_old_owner_or_monitor_is_named_and_its_resource_is_left_alone():
     def refusal():
         with pytest.raises(Refused) as refused:

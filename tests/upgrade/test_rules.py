@@ -7,7 +7,7 @@ import subprocess
 import pytest
 
 from harness import TOP
-from mixed import NEW, OLD
+from mixed import KEYS_LEVEL, NEW, OLD, OLD_LEVEL
 
 pytestmark = pytest.mark.skipif(not (OLD / "built").exists(), reason="make upgrade builds it")
 
@@ -36,8 +36,8 @@ def history(seed, level, folder):
     steps = subprocess.run([SIM, "--seed", str(seed), "--steps"], text=True, capture_output=True,
                            check=True).stdout
     steps = re.sub(r"profile level \d+", f"profile level {level}", steps)
-    # No cluster is founded secured below level 3: such a configuration is refused.
-    steps = steps.replace("profile keyed 2", "profile keyed 1")
+    if level < KEYS_LEVEL:  # No cluster is founded secured: such a configuration is refused.
+        steps = steps.replace("profile keyed 2", "profile keyed 1")
     steps = re.sub(r"\n\d+ (install|call c\d+ cluster-level) .*", "", steps)
     (folder / "steps").write_text(steps)
     subprocess.run([SIM, "--file", folder / "steps", "--commands", folder / "log"], check=False,
@@ -45,7 +45,7 @@ def history(seed, level, folder):
     return folder / "log"
 
 
-@pytest.mark.parametrize("level", [1, 2])
+@pytest.mark.parametrize("level", range(1, OLD_LEVEL + 1))
 def test_every_command_does_the_same(programs, level, tmp_path):
     lines = 0
     for seed in range(1, HISTORIES + 1):

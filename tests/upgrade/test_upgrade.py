@@ -5,7 +5,8 @@ import contextlib
 import pytest
 
 from harness import Client, in_thread, wait_for
-from mixed import NEW, OLD, Mixed, beats_of, service, settled, stir, told
+from mixed import (NEW, NEW_LEVEL, OLD, OLD_LEVEL, Mixed, beats_of, only_level_2, service, settled,
+                   stir, told)
 
 pytestmark = pytest.mark.skipif(not (OLD / "built").exists(), reason="make upgrade builds it")
 
@@ -33,8 +34,9 @@ def test_node_by_node_and_back_under_calls():
             c.restart("n2", NEW)
         settled(c, client)
         c.assert_equal_copies()
-        assert level(c) == 2
+        assert level(c) == OLD_LEVEL
         c.cli("n1", "cluster", "update-level")
+        assert level(c) == NEW_LEVEL
         with in_thread(stir, c, 2):
             for name in c.names:
                 c.restart(name, NEW)
@@ -83,8 +85,15 @@ def test_all_at_once_and_nothing_is_lost():
                 assert all(new[name][-1].get(k) == v for k, v in was[-1].items()), name
                 assert new[name][1:-1] == was[1:-1], name
         c.assert_equal_copies()
+        assert level(c) == OLD_LEVEL
+        c.cli("n1", "cluster", "update-level")
+        assert level(c) == NEW_LEVEL
+        c.cli("n1", "group", "move", "web", "--wait")
+        c.assert_equal_copies()
+        assert not c.diverged()
 
 
+@only_level_2
 def test_a_node_with_an_old_monitor_has_no_type_that_needs_a_driver():
     def missing_on():
         return client.ask("type.get", name="script")["missing_on"]
@@ -102,6 +111,7 @@ def test_a_node_with_an_old_monitor_has_no_type_that_needs_a_driver():
         wait_for(lambda: missing_on() == [])
 
 
+@only_level_2
 def test_todays_command_warns_of_a_cluster_of_the_last_release():
     with Mixed() as c:
         c.of(OLD, "stop", "n3")

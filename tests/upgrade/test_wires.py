@@ -1,4 +1,4 @@
-"""Nodes of the last release know only raft_uv's coding: today's speak it with them."""
+"""Snapshots between the versions. Nodes of 0.1.0 (level 2) know only raft_uv's coding."""
 
 import contextlib
 
