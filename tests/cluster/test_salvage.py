@@ -126,8 +126,8 @@ def test_a_node_that_was_salvaged_without_need_does_not_split_the_cluster() -> N
         c.assert_equal_copies()
         c.script("stop", "n3")
         said = salvage(BIN / "holdfastd", c, "n3", status=1)
-        salvage(BIN / "holdfastd", c, "n3", "--before", re.search(r"entry (\d+) .* kept\n", said)[1],
-                "--yes")
+        entry = re.search(r"entry (\d+) .* kept\n", said)[1]
+        salvage(BIN / "holdfastd", c, "n3", "--before", entry, "--yes")
         start_salvaged(c, "n3")
         assert refusal(c, "n3")[0] == INVALID_STATE
         assert c.json("n1", "node", "show", "n3")["state"] == "Down"
