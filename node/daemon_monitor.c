@@ -93,6 +93,7 @@ static void join_when_idle(struct daemon *d)
         return;
     d->lost = false;
     d->joining = true;
+    executor_end_wind_down(d->executor);
     pulse_join(d->pulse, 0);
 }
 

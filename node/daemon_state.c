@@ -225,18 +225,25 @@ static void on_command(const struct command *cmd, const struct reply *reply, voi
 }
 
 /* Begin a new incarnation if the state says that this node is leaving, but this daemon is not
- * stopping. This happens if a former daemon was killed during its stop, and its
- * COMMAND_NODE_LEAVING was applied after this daemon had taken over the node's incarnation. A
- * leaving node receives no groups, so it begins the new incarnation as soon as its groups have
- * moved away. Groups that cannot move are ended, as the stop would have done. */
+ * stopping. This happens if a former daemon was killed during its stop. A leaving node receives no
+ * groups, so it begins the new incarnation as soon as nothing runs here. Until then it does what
+ * the stop would have done: the drain and the operations that stop resources go on, and then the
+ * rest is stopped in order. */
 static void begin_anew_if_leaving(struct daemon *d)
 {
     const struct node *n = cluster_node(replica_cluster(d->replica), d->self);
 
     if (d->stop != NULL || d->incarnation == 0 || d->joining || n == NULL || !n->leaving ||
         n->incarnation != d->incarnation || d->monitor == NULL || !monitor_is_ready(d->monitor) ||
-        (!executor_is_idle(d->executor) && n->drain == DRAIN_IN_PROGRESS))
+        executor_serves_a_stop(d->executor))
         return;
+    if (!executor_is_idle(d->executor)) {
+        if (n->drain != DRAIN_IN_PROGRESS) {
+            daemon_give_up_starts(d);
+            executor_wind_down(d->executor);
+        }
+        return;
+    }
     log_warn("daemon",
              "a former daemon announced that this node stops, but this daemon runs: joining anew");
     daemon_on_lost(d);

@@ -8,6 +8,7 @@
 #include "base/error.h"
 #include "base/log.h"
 #include "base/memory.h"
+#include "groupmgr/next_stop.h"
 #include "node/executor_private.h"
 #include "node/relay.h"
 
@@ -34,6 +35,7 @@ static struct local *local_get(struct executor *x, uint64_t id)
     l = xcalloc(1, sizeof *l);
     l->id = id;
     l->state = MONITOR_OFFLINE;
+    l->idle = x->lost_by_former == 0; /* Otherwise it may have run under the monitor that died. */
     HASH_ADD(hh, x->locals, id, sizeof l->id, l);
     x->in_slot[id % LOCAL_SLOTS]++;
     return l;
@@ -59,8 +61,11 @@ static void local_free(struct executor *x, struct local *l)
 
 static void local_set(struct executor *x, const struct monitor_resource *m)
 {
+    bool is_new = executor_local(x, m->id) == NULL;
     struct local *l = local_get(x, m->id);
 
+    if (is_new) /* A former daemon has started it. */
+        l->idle = false;
     if (local_runs(l)) /* The last such report is that of its end. */
         x->last_end_ms = clock_boot_ms();
     if (l->operation != m->operation)
@@ -286,7 +291,9 @@ static bool provider_is_ending(const struct executor *x, const struct resource *
 static void order_or_hold(struct executor *x, struct local *l, const struct resource *r)
 {
     hold(x, l, provider_is_ending(x, r));
-    if (!l->held)
+    if (l->held)
+        l->idle = !local_may_run(l);
+    else
         executor_order_online(x, l, r);
 }
 
@@ -317,6 +324,35 @@ static void while_online_pending(struct executor *x, struct local *l, const stru
         monitor_fail(x->monitor, r->id, r->operation);
 }
 
+/* Report the end of a stop, with a code unless the resource has ended as the call has asked. */
+static void report_stopped(struct executor *x, struct local *l, const struct resource *r)
+{
+    if (l->idle || resource_is_forced_offline(r))
+        report(x, l, REPORT_OFFLINE, 0, l->text, r->operation);
+    else if (r->terminate)
+        report(x, l, REPORT_OFFLINE, ERROR_PROCESS_ABORTED,
+               "it was terminated before it had stopped in order", r->operation);
+    else
+        report(x, l, REPORT_OFFLINE, l->code, l->text, r->operation);
+}
+
+/* Return whether the resource has ended with its monitor, and the state does not know that yet. */
+static bool has_ended_with_monitor(const struct executor *x, const struct local *l)
+{
+    return !l->idle && l->operation == 0 && l->ordered == 0 &&
+           (l->lost != 0 || x->lost_by_former != 0);
+}
+
+/* The resource could not stop, and runs on. If it must stop by now, for example because this node
+ * is stopping, a report would get it terminated. Its handler may know a gentler way. */
+static void after_stay(struct executor *x, struct local *l, const struct resource *r)
+{
+    if (!resource_may_stay(r) && monitor_takes_insistence(x->monitor))
+        executor_order_offline(x, l, r);
+    else
+        report(x, l, REPORT_STAYS_ONLINE, l->code, l->text, r->operation);
+}
+
 static void while_offline_pending(struct executor *x, struct local *l, const struct resource *r)
 {
     if (r->terminate && local_runs(l) && l->state != MONITOR_TERMINATING) {
@@ -326,17 +362,23 @@ static void while_offline_pending(struct executor *x, struct local *l, const str
         monitor_terminate(x->monitor, r->id);
         return;
     }
+    if (has_ended_with_monitor(x, l) && !r->terminate) {
+        report(x, l, REPORT_OFFLINE, ERROR_PROCESS_ABORTED,
+               "it was killed before it had stopped in order, because its monitor ended",
+               r->operation);
+        return;
+    }
     if (l->operation != r->operation) {
         if (l->ordered != r->operation || l->ordered_online)
             executor_order_offline(x, l, r);
         return;
     }
     if (l->state == MONITOR_OFFLINE)
-        report(x, l, REPORT_OFFLINE, l->code, l->text, r->operation);
+        report_stopped(x, l, r);
     else if (l->state == MONITOR_FAILED)
         report(x, l, REPORT_FAILED, l->code, l->text, r->operation);
     else if (l->state == MONITOR_ONLINE && knows_outcomes(x))
-        report(x, l, REPORT_STAYS_ONLINE, l->code, l->text, r->operation);
+        after_stay(x, l, r);
     else if (r->fail_requested)
         monitor_fail(x->monitor, r->id, r->operation);
 }
@@ -406,15 +448,15 @@ static void report_obstacle(struct executor *x, const struct resource *r)
 
 /* End resource `id` if a former daemon died while it took the resource offline without the cluster
  * (executor_wind_down()). The life of that stop has a higher number than any order of the cluster,
- * so the monitor refuses such orders until that life has ended and is forgotten. Returns true as
- * long as the monitor has that life. */
-static bool end_wind_down_life(struct executor *x, uint64_t id)
+ * so the monitor refuses such orders until that life has ended and is forgotten. A stop in good
+ * order may finish, unless `hurry` is set. Returns true as long as the monitor has that life. */
+static bool end_wind_down_life(struct executor *x, uint64_t id, bool hurry)
 {
     const struct local *l = executor_local(x, id);
 
     if (l == NULL || (l->operation & WIND_DOWN_LIFE) == 0)
         return false;
-    if (l->state != MONITOR_TERMINATING)
+    if (!local_runs(l) || (hurry && l->state != MONITOR_TERMINATING))
         monitor_terminate(x->monitor, id);
     return true;
 }
@@ -429,6 +471,25 @@ static void keep_stop_timeout(struct executor *x, const struct resource *r)
         executor_tell_stop_timeout(x, l, r);
 }
 
+static void keep_instructions(struct executor *x, const struct resource *r)
+{
+    struct local *l = executor_local(x, r->id);
+
+    if (l != NULL && local_may_run(l) &&
+        (r->state == RESOURCE_ONLINE || r->state == RESOURCE_ONLINE_PENDING))
+        executor_tell_instructions(x, l, r);
+}
+
+/* End the resource if it runs: nothing of it may run here. `r` is NULL if it was deleted. */
+static void while_unwanted(struct executor *x, struct local *l, const struct resource *r)
+{
+    l->idle = !local_may_run(l);
+    if (local_runs(l) && l->state != MONITOR_TERMINATING)
+        monitor_terminate(x->monitor, l->id);
+    else if (r == NULL && !local_runs(l) && l->reporting == 0)
+        local_free(x, l);
+}
+
 void executor_look_at(struct executor *x, uint64_t id)
 {
     const struct resource *r = cluster_resource(executor_state(x), id);
@@ -436,7 +497,7 @@ void executor_look_at(struct executor *x, uint64_t id)
 
     if (x->monitor == NULL || x->incarnation == 0 || x->winding_down)
         return;
-    if (end_wind_down_life(x, id))
+    if (end_wind_down_life(x, id, !mine || r->terminate || r->fail_requested))
         return;
     if (mine)
         keep_stop_timeout(x, r);
@@ -447,16 +508,13 @@ void executor_look_at(struct executor *x, uint64_t id)
         while_offline_pending(x, local_get(x, id), r);
     } else if (mine && r->state == RESOURCE_ONLINE) {
         while_online(x, local_get(x, id), r);
-    } else {
-        /* End the resource if it runs: nothing of it may run here. */
-        struct local *l = executor_local(x, id);
-        if (l != NULL && local_runs(l) && l->state != MONITOR_TERMINATING)
-            monitor_terminate(x->monitor, id);
-        else if (l != NULL && r == NULL && !local_runs(l) && l->reporting == 0)
-            local_free(x, l);
+    } else if (executor_local(x, id) != NULL) {
+        while_unwanted(x, executor_local(x, id), r);
     }
-    if (mine)
+    if (mine) {
+        keep_instructions(x, r);
         report_obstacle(x, r);
+    }
 }
 
 /* ---------------------------------------------------- what the monitor reports */
@@ -494,7 +552,8 @@ static void forget_states(struct executor *x, bool lost)
         hold(x, l, false);
         local_set_obstacle(x, l, NULL);
         free(l->text);
-        *l = (struct local){.id = l->id, .state = MONITOR_OFFLINE, .lost = l->lost, .hh = l->hh};
+        *l = (struct local){
+            .id = l->id, .state = MONITOR_OFFLINE, .lost = l->lost, .idle = l->idle, .hh = l->hh};
     }
 }
 

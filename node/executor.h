@@ -64,9 +64,15 @@ bool executor_is_idle(struct executor *x);
 /* Get a time, by clock_boot_ms(), since which no resource has ended here; 0: not known. */
 uint64_t executor_last_end_ms(const struct executor *x);
 
-/* Stop in order without the cluster: take all resources that run here offline, dependents first.
- * From now on the executor ignores what the state says. */
+/* Stop in order without the cluster: take all resources that run here offline, dependents first,
+ * each with the instructions of an accepted call that was going to stop it. From now on the
+ * executor starts and reports nothing, until executor_end_wind_down(). */
 void executor_wind_down(struct executor *x);
+/* Follow the state again. Call it only while the node is not a member. */
+void executor_end_wind_down(struct executor *x);
+/* Return whether an operation stops a resource of this node, and the executor still follows it.
+ * Such an operation can end only while the executor does not wind down. */
+bool executor_serves_a_stop(struct executor *x);
 
 /* See monitor_try_watchdog(). */
 void executor_try_watchdog(const struct executor *x, monitor_trial_done done, void *data);

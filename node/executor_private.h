@@ -38,6 +38,11 @@ struct local {
     unsigned reporting;  /* Number of reports under way for this resource. */
     uint64_t reported;   /* Index in the log of the last report; this copy may not have it yet. */
     bool held;           /* The start waits for the end of a provider. */
+    /* Nothing of the resource runs, the state knows that, and no start was ordered since. So a stop
+     * has nothing to do, and cannot be cut short. */
+    bool idle;
+    bool instructions_told;   /* This daemon has given the monitor the next stop's instructions, */
+    uint64_t instructions_of; /* and they were of this operation; 0: there were none. */
     bool stop_timeout_told;   /* This daemon has given the monitor the StopTimeout, */
     uint32_t stop_timeout_ms; /* and this was its value. */
     UT_hash_handle hh;
@@ -81,6 +86,7 @@ struct executor {
     unsigned obstacles;             /* Number of locals whose end waits for something. */
     uint64_t running;               /* A resource that ran at the last executor_is_idle(); 0:
                                      * none. */
+    uint64_t stopping; /* The group that executor_serves_a_stop() found last; 0: none. */
     uint64_t last_end_ms;           /* See executor_last_end_ms(). */
     struct queued_report queue[REPORTS_PER_COMMAND_MAX];
     unsigned queued;
@@ -119,6 +125,9 @@ void executor_order_offline(struct executor *x, struct local *l, const struct re
 /* If the monitor does not have the present StopTimeout of `r`, give it the properties of `r`. Call
  * this for a resource that may be running. */
 void executor_tell_stop_timeout(struct executor *x, struct local *l, const struct resource *r);
+/* If the monitor does not have the instructions for the next stop of `r`, give it them: it needs
+ * them if the lease ends first. Call this for a resource that may be running. */
+void executor_tell_instructions(struct executor *x, struct local *l, const struct resource *r);
 /* While winding down, take offline every resource that no running one depends on. */
 void executor_wind_down_step(struct executor *x);
 /* Like executor_wind_down_step(), but look only at the group of `id`, the only resource that has

@@ -348,6 +348,8 @@ bool members_has_heir(const struct members *m, uint32_t except)
 bool members_can_spare(const struct members *m)
 {
     const struct cluster *c = replica_cluster(m->replica);
+    const struct node *self = cluster_node(c, m->self);
+    bool has_ended = self == NULL || self->state == NODE_DOWN;
     unsigned voters = 0, stay = 0;
     struct consensus_server s;
 
@@ -356,7 +358,7 @@ bool members_can_spare(const struct members *m)
 
         voters += s.role == CONSENSUS_VOTER;
         stay += s.role == CONSENSUS_VOTER && s.id != m->self && n != NULL &&
-                n->state != NODE_DOWN && n->log == LOG_CURRENT;
+                n->state != NODE_DOWN && n->log == LOG_CURRENT && (has_ended || !n->leaving);
     }
     return consensus_role(m->consensus) != CONSENSUS_VOTER || stay > voters / 2;
 }

@@ -43,7 +43,8 @@ bool members_hear_majority(const struct members *m);
 bool members_has_heir(const struct members *m, uint32_t except);
 /* Return whether the other voters are a majority without this node. Count only voters that are up
  * according to the state and write their log. A node that has reported its end is not counted,
- * though it may still vote. */
+ * though it may still vote. Neither is a node that is stopping, unless this copy has applied this
+ * node's own end: the other node's end may lie before that in the log. */
 bool members_can_spare(const struct members *m);
 /* For a leader: return whether the voter `id` answers, and the majority would be lost without it.
  * Count only voters that have answered since `since_ms` (boot time) and are not being switched

@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "base/bytes.h"
+#include "groupmgr/next_stop.h"
 #include "net/address.h"
 #include "net/msgpack.h"
 #include "node/executor_private.h"
@@ -59,6 +60,19 @@ void executor_tell_stop_timeout(struct executor *x, struct local *l, const struc
     bytes_release(&properties);
 }
 
+void executor_tell_instructions(struct executor *x, struct local *l, const struct resource *r)
+{
+    const struct operation *op = r->budget_ms != 0 ? resource_next_stop(r) : NULL;
+    uint64_t id = op != NULL && op->instructions_len > 0 ? op->id : 0;
+
+    if (r->budget_ms == 0 || (l->instructions_told && l->instructions_of == id))
+        return;
+    l->instructions_told = true;
+    l->instructions_of = id;
+    monitor_instruct(x->monitor, r->id, id != 0 ? op->instructions : NULL,
+                     id != 0 ? op->instructions_len : 0);
+}
+
 void executor_order_online(struct executor *x, struct local *l, const struct resource *r)
 {
     const struct operation *op = &r->group->operation;
@@ -84,6 +98,9 @@ void executor_order_online(struct executor *x, struct local *l, const struct res
     };
     l->ordered = r->operation;
     l->ordered_online = true;
+    l->idle = false;
+    l->instructions_told = true;
+    l->instructions_of = 0;
     (void)note_stop_timeout(l, r);
     monitor_online(x->monitor, &order);
     bytes_release(&properties);
@@ -132,7 +149,9 @@ void executor_order_offline(struct executor *x, struct local *l, const struct re
         stop.destination = to->name;
         stop.destination_host = has_host ? address.host : to->name;
     }
+    stop.insists = l->operation == r->operation;
     l->ordered_online = false;
+    l->instructions_told = false; /* The monitor drops them if the resource stays online. */
     order_stop(x, l, r, stop);
 }
 
@@ -150,6 +169,20 @@ static bool has_running_dependent(const struct executor *x, const struct resourc
     return false;
 }
 
+/* The order names no destination: without the cluster no move is completed, so nothing may be
+ * handed to another node. */
+static void order_last_stop(struct executor *x, struct local *l, const struct resource *r)
+{
+    const struct operation *op = resource_next_stop(r);
+    struct monitor_stop stop = {.next = l->operation | WIND_DOWN_LIFE};
+
+    if (op != NULL) {
+        stop.instructions = op->instructions;
+        stop.instructions_len = op->instructions_len;
+    }
+    order_stop(x, l, r, stop);
+}
+
 static void wind_down_local(struct executor *x, struct local *l)
 {
     const struct resource *r = cluster_resource(executor_state(x), l->id);
@@ -160,7 +193,7 @@ static void wind_down_local(struct executor *x, struct local *l)
     if (r == NULL) {
         monitor_terminate(x->monitor, l->id);
     } else if (!has_running_dependent(x, r)) {
-        order_stop(x, l, r, (struct monitor_stop){.next = l->operation | WIND_DOWN_LIFE});
+        order_last_stop(x, l, r);
     }
 }
 
@@ -191,4 +224,35 @@ void executor_wind_down(struct executor *x)
     x->winding_down = true;
     if (x->monitor != NULL)
         executor_wind_down_step(x);
+}
+
+void executor_end_wind_down(struct executor *x)
+{
+    x->winding_down = false;
+}
+
+static bool stops_here(const struct executor *x, const struct group *g)
+{
+    for (unsigned i = 0; g->owner == x->self && i < g->resource_count; i++)
+        if (resource_stops_for_operation(g->resources[i]))
+            return true;
+    return false;
+}
+
+/* This is asked after each entry, perhaps while thousands of groups stop. To save time, the search
+ * begins with the group that it found last time. */
+bool executor_serves_a_stop(struct executor *x)
+{
+    const struct cluster *c = executor_state(x);
+    const struct group *g = cluster_group(c, x->stopping);
+
+    if (x->winding_down)
+        return false;
+    while (g != NULL && !stops_here(x, g))
+        g = cluster_next_group(c, g);
+    if (g == NULL)
+        for (g = cluster_next_group(c, NULL); g != NULL && !stops_here(x, g);)
+            g = cluster_next_group(c, g);
+    x->stopping = g != NULL ? g->id : 0;
+    return g != NULL;
 }

@@ -346,8 +346,8 @@ static void join_read(uint32_t code, void *data)
     if (code != 0 || !p->joining || p->closing || p->stopped)
         return;
     if (p->wanted != 0) {
-        /* An incarnation that is leaving receives no groups any more. */
-        if (n != NULL && n->state != NODE_DOWN && n->incarnation == p->wanted && !n->leaving) {
+        /* Take over an incarnation that is leaving, too: its resources need the lease to stop. */
+        if (n != NULL && n->state != NODE_DOWN && n->incarnation == p->wanted) {
             p->unknown_ms = p->started_ms + TIMING_MS_MAX; /* Longest lease of a former daemon. */
             become(p, p->wanted, true);
         } else {

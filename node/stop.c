@@ -2,6 +2,9 @@
  * lead, and reports that it has stopped (its *goodbye*). The daemon exits when the other nodes no
  * longer need it.
  *
+ * An operation that is stopping resources here ends first, so that its caller learns the outcome.
+ * Without a majority it cannot; the resources then get its instructions all the same.
+ *
  * Each step has a time limit, so a cluster without a majority, a service that does not stop, or a
  * monitor that hangs can delay the stop but never prevent it. Each service may take as long to stop
  * as its own settings allow.
@@ -13,7 +16,8 @@
  * *Invariant:* if every node that stops does so in good order, a majority of the voters stays up as
  * long as anything runs. Goodbyes are ordered by the log: a node that has applied its own goodbye
  * has applied all earlier ones. It counts only the voters that have not said goodbye. So a voter
- * exits at once only if a majority remains without it; all later voters linger.
+ * exits at once only if a majority remains without it; all later voters linger. A node that could
+ * not apply its own goodbye in time does not count the voters that are stopping either.
  *
  * Nodes that are not being stopped are told (peer.majority_ends) and stop what they run in the same
  * way, since the majority is lost in any case. */
@@ -63,6 +67,7 @@ struct stop {
     uint64_t lingers_ms;  /* When this node began to linger. */
     bool for_majority;    /* See stop_begin_for_majority(). */
     bool leaving_sent, leaving_known;
+    uint64_t goodbye_index;       /* Index of the goodbye in the log; 0: not known. */
     uint64_t leaderless_since_ms; /* 0: there is a leader. */
     uint64_t running;             /* A group that ran here at the last search; 0: none. */
     uv_timer_t timer;
@@ -180,8 +185,11 @@ static bool hand_over_step(struct stop *s)
     }
     if (!s->leaving_known)
         return false;
-    return !something_to_hand_over(s) || !somebody_else_is_up(d, true) || !is_draining(d) ||
-           clock_boot_ms() >= s->deadline_ms;
+    if (clock_boot_ms() >= s->deadline_ms)
+        return true;
+    if (something_to_hand_over(s) && somebody_else_is_up(d, true) && is_draining(d))
+        return false;
+    return !executor_serves_a_stop(d->executor);
 }
 
 static bool lead_is_passed_on(const struct daemon *d)
@@ -210,13 +218,22 @@ static void goodbye_done(uint32_t code, const struct reply *reply, void *data)
 {
     struct stop *s = data;
 
-    (void)reply;
     if (code == ERROR_CLUSTER_NODE_SHUTTING_DOWN)
         return; /* daemon_close() has ended the call: the stop is already further on. */
     if (s->step != STOP_SAYING_GOODBYE)
         return;
-    s->deadline_ms = 0;
+    if (code == 0)
+        s->goodbye_index = reply->index;
+    else
+        s->deadline_ms = 0;
     advance_later(s);
+}
+
+/* The leader answers a goodbye before this copy has applied it, and the goodbyes before it. */
+static bool has_applied_goodbye(const struct stop *s)
+{
+    return s->goodbye_index != 0 &&
+           cluster_index(replica_cluster(s->daemon->replica)) >= s->goodbye_index;
 }
 
 static void say_goodbye(struct stop *s)
@@ -299,6 +316,22 @@ static bool somebody_is_coming(const struct daemon *d, uint64_t lingered_ms)
     return false;
 }
 
+/* Return whether this node still leads while another one is stopping what it runs. When all nodes
+ * stop at once, none takes over the lead. The election after this node's exit might outlast the
+ * other's lease. */
+static bool leads_a_stop(const struct daemon *d)
+{
+    const struct cluster *c = replica_cluster(d->replica);
+
+    if (!consensus_is_leader(d->consensus))
+        return false;
+    for (const struct node *n = cluster_next_node(c, NULL); n != NULL; n = cluster_next_node(c, n))
+        if (n->id != d->self && n->state != NODE_DOWN && n->leaving &&
+            stop_times_of(c, n->id, false).resources > 0)
+            return true;
+    return false;
+}
+
 static bool linger_step(struct stop *s)
 {
     struct daemon *d = s->daemon;
@@ -307,7 +340,9 @@ static bool linger_step(struct stop *s)
         return true;
     if (s->for_majority) /* If this daemon exited, the next would restart all services. */
         return false;
-    if (members_can_spare(d->members) || !somebody_stops(d) ||
+    if (members_can_spare(d->members))
+        return !leads_a_stop(d);
+    if (!somebody_stops(d) ||
         stop_times_of(replica_cluster(d->replica), d->self, true).resources == 0)
         return true;
     uint64_t lingered_ms = clock_boot_ms() - s->lingers_ms;
@@ -383,7 +418,8 @@ static void stop_advance(struct stop *s)
         enter(s, STOP_SAYING_GOODBYE, GOODBYE_MS_MAX);
         say_goodbye(s);
     }
-    if (s->step == STOP_SAYING_GOODBYE && (now >= s->deadline_ms || is_alone(s)))
+    if (s->step == STOP_SAYING_GOODBYE &&
+        (now >= s->deadline_ms || has_applied_goodbye(s) || is_alone(s)))
         linger(s);
     if (s->step == STOP_LINGERING && (now >= s->deadline_ms || linger_step(s))) {
         enter(s, STOP_ENDING_MONITOR, MONITOR_MS_MAX);

@@ -119,6 +119,9 @@ struct monitor_stop {
     /* If the resource cannot stop and works on, let it: it is reported ONLINE under the number
      * `next`, with a code. Otherwise it is terminated and reported FAILED. */
     bool may_stay;
+    /* The resource has stayed online against the order `next`, and now must stop after all: obey
+     * that order again. Only if monitor_takes_insistence(). */
+    bool insists;
 };
 
 uint32_t monitor_open(uv_loop_t *loop, const struct monitor_config *config,
@@ -134,6 +137,8 @@ uint64_t monitor_silent_ms(const struct monitor *m);
 bool monitor_feeds_watchdog(const struct monitor *m);
 /* Return whether the monitor knows the types that have a driver. Valid while the link is ready. */
 bool monitor_runs_drivers(const struct monitor *m);
+/* Return whether the monitor knows `insists`. Valid while the link is ready. */
+bool monitor_takes_insistence(const struct monitor *m);
 
 /* Get a text that says why this node's services would keep running if all its Holdfast processes
  * were killed at once, and how to fix that. NULL: the services would end, or this is not known.
@@ -154,6 +159,10 @@ void monitor_offline(struct monitor *m, const struct monitor_stop *stop);
  * order. They apply to a stop that comes without an offline order: after a failure, or at the end
  * of the lease. Does nothing if the monitor is too old for this. */
 void monitor_configure(struct monitor *m, uint64_t id, const struct bytes *properties);
+/* Send the instructions for the next stop of a resource that is starting or running; `len` 0: there
+ * are none any more. They apply if the lease ends before an offline order comes. Does nothing if
+ * the monitor is too old for this. */
+void monitor_instruct(struct monitor *m, uint64_t id, const uint8_t *instructions, size_t len);
 /* Treat the resource as failed: terminate it, then report FAILED. */
 void monitor_fail(struct monitor *m, uint64_t id, uint64_t operation);
 /* Pause or resume the alive checks of a resource (maintenance), if `operation` is the order that it

@@ -604,6 +604,16 @@ bool monitor_runs_controls(const struct monitor *m)
     return m->revision >= 7;
 }
 
+bool monitor_knows_instruct(const struct monitor *m)
+{
+    return m->revision >= 8;
+}
+
+bool monitor_takes_insistence(const struct monitor *m)
+{
+    return m->revision >= 8;
+}
+
 void monitor_shutdown(struct monitor *m, void (*done)(void *data), void *data)
 {
     bool ready = monitor_is_ready(m);

@@ -154,6 +154,19 @@ void monitor_configure(struct monitor *m, uint64_t id, const struct bytes *prope
     message_order(m, "configure", &message);
 }
 
+void monitor_instruct(struct monitor *m, uint64_t id, const uint8_t *instructions, size_t len)
+{
+    struct message message;
+    struct sink *s;
+
+    if (monitor_conn(m) == NULL || !monitor_knows_instruct(m))
+        return;
+    s = message_begin(&message, 2);
+    sink_kv_uint(s, "id", id);
+    sink_kv_bin(s, "instructions", instructions, len);
+    message_order(m, "instruct", &message);
+}
+
 void monitor_fail(struct monitor *m, uint64_t id, uint64_t operation)
 {
     struct message message;

@@ -75,6 +75,7 @@ void monitor_stop_write(const struct monitor_stop *stop, struct sink *s)
     more += stop->destination != NULL;
     more += stop->destination_host != NULL;
     more += stop->may_stay;
+    more += stop->insists;
     sink_map(s, 4 + more);
     sink_kv_uint(s, "id", stop->id);
     sink_kv_uint(s, "next", stop->next);
@@ -88,6 +89,8 @@ void monitor_stop_write(const struct monitor_stop *stop, struct sink *s)
         sink_kv_str(s, "destination_host", stop->destination_host);
     if (stop->may_stay)
         sink_kv_bool(s, "may_stay", true);
+    if (stop->insists)
+        sink_kv_bool(s, "insists", true);
 }
 
 uint32_t monitor_stop_read(const struct value *v, struct bytes *ret_bytes, struct monitor_stop *ret)
@@ -107,6 +110,7 @@ uint32_t monitor_stop_read(const struct value *v, struct bytes *ret_bytes, struc
     value_get_str(v, "destination", NAME_BYTES_MAX, &o.destination);
     value_get_str(v, "destination_host", TEXT_BYTES_MAX, &o.destination_host);
     value_get_bool(v, "may_stay", &o.may_stay);
+    value_get_bool(v, "insists", &o.insists);
     *ret = o;
     return 0;
 }

@@ -11,10 +11,11 @@
  *               looks_alive_ms, is_alive_ms, properties: bin, instructions: bin,
  *               budget_ms, self_fencing}         the last two only if not 0 or false
  *   offline    {id, next, pending_timeout_ms, instructions: bin, properties: bin,
- *               destination, destination_host, may_stay}
+ *               destination, destination_host, may_stay, insists}
  *                                             properties: the present ones, if known; the last
- *                                             three only if not NULL or false (revision 6)
+ *                                             four only if not NULL or false (revisions 6, 8)
  *   configure  {id, properties: bin}          the present ones, for the next stop (revision 5)
+ *   instruct   {id, instructions: bin}        for a stop at the end of the lease (revision 8)
  *   fail       {id, operation}
  *   terminate  {id}
  *   watch      {id, operation, watched}
@@ -54,7 +55,8 @@
  *   5            knows `configure`
  *   6            knows `destination` and `may_stay`; tells `ended` and `obstacle`; runs drivers
  *   7            knows controls with a time, an output, and the codes of programs
- *   8            tells with `code` that a start or stop has not gone as it was told
+ *   8            tells with `code` that a start or stop has not gone as it was told; knows
+ *                `instruct` and `insists`
  *
  * A monitor that does not know `budget_ms` uses 0: it ends resources sooner than the other nodes
  * expect, which is safe. One that does not know `may_stay` has no type that could stay. A daemon

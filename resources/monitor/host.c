@@ -165,7 +165,8 @@ static uint32_t order_offline(struct host *h, const struct value *params)
         return rc;
     u = find_unit(h, stop.id);
     if (u == NULL)
-        report_absent(h, stop.id, stop.next, MONITOR_OFFLINE, 0, "was not running");
+        report_absent(h, stop.id, stop.next, MONITOR_OFFLINE, ERROR_RESOURCE_NOT_ONLINE,
+                      "was not running");
     else
         unit_offline(u, &stop);
     return 0;
@@ -184,6 +185,22 @@ static uint32_t order_configure(struct host *h, const struct value *params)
     u = find_unit(h, id);
     if (u != NULL)
         unit_configure(u, properties, len);
+    return 0;
+}
+
+static uint32_t order_instruct(struct host *h, const struct value *params)
+{
+    const uint8_t *instructions;
+    struct unit *u;
+    uint64_t id;
+    size_t len;
+
+    if (!value_get_uint(params, "id", &id) ||
+        !value_get_bin(params, "instructions", &instructions, &len))
+        return ERROR_INVALID_PARAMETER;
+    u = find_unit(h, id);
+    if (u != NULL)
+        unit_instruct(u, instructions, len);
     return 0;
 }
 
@@ -301,6 +318,7 @@ static void host_on_request(struct rpc_conn *c, struct rpc_request *r, const cha
         {"shutdown", order_shutdown},
         {"watch", order_watch},
         {"configure", order_configure},
+        {"instruct", order_instruct},
         {"try_watchdog", NULL}, /* These two send their own replies. */
         {"control", NULL},
     };

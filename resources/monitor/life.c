@@ -118,10 +118,19 @@ void life_set_destination(struct life *l, const char *node, const char *host)
     l->context.destination_host = host != NULL ? copy(l, host) : NULL;
 }
 
+void life_instruct(struct life *l, const uint8_t *instructions, size_t len)
+{
+    bytes_release(&l->stop_instructions);
+    l->stop_instructions = (struct bytes)BYTES_INIT;
+    if (len > 0)
+        bytes_append(&l->stop_instructions, instructions, len);
+}
+
 void life_free(struct life *l)
 {
     if (l == NULL)
         return;
+    bytes_release(&l->stop_instructions);
     arena_release(&l->arena);
     free(l);
 }

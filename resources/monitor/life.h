@@ -3,6 +3,7 @@
 #ifndef HOLDFAST_RESOURCES_LIFE_H
 #define HOLDFAST_RESOURCES_LIFE_H
 
+#include "base/bytes.h"
 #include "resources/monitor.h"
 #include "resources/monitor/unit.h"
 #include "resources/types/handler.h"
@@ -15,12 +16,13 @@ struct life {
     bool self_fencing;           /* SelfFencing is set: see self_fencing.h. */
     const uint8_t *instructions; /* Instructions of the online order; NULL: none. */
     size_t instructions_len;
+    struct bytes stop_instructions; /* Of the stop that is under way, or of the next one. */
     struct handler_context context; /* unit.c fills in `events` and `data`. */
     const struct handler_ops *ops;
     /* Why the life cannot begin: unknown type, bad or missing properties. 0: it can. */
     uint32_t code;
     const char *text;
-    struct arena arena; /* Holds everything above. */
+    struct arena arena; /* Holds everything above but `stop_instructions`. */
 };
 
 /* Get the time from the end of the lease until the resource is killed, if it does not stop within
@@ -32,6 +34,8 @@ struct life *life_new(const struct unit_env *env, const struct monitor_order *or
 void life_renew(struct life *l, const uint8_t *encoded, size_t len);
 /* Set the context's destination to copies of these texts, which may be NULL. */
 void life_set_destination(struct life *l, const char *node, const char *host);
+/* Replace `stop_instructions` by a copy of these. */
+void life_instruct(struct life *l, const uint8_t *instructions, size_t len);
 void life_free(struct life *l); /* NULL is fine. */
 
 #endif

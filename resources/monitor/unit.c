@@ -53,7 +53,10 @@ static void set_text(char **field, const char *text)
 static void unit_enter(struct unit *u, enum monitor_resource_state next, uint32_t code,
                        const char *text)
 {
-    enum log_level level = next == MONITOR_FAILED ? LOG_WARN_ : LOG_INFO_;
+    enum log_level level =
+        next == MONITOR_FAILED || (next == MONITOR_OFFLINE && code != 0 && u->was_online)
+            ? LOG_WARN_
+            : LOG_INFO_;
     const struct log_about about = {u->group, u->name, u->env->node, u->operation};
 
     assert(unit_next[u->state] & (1u << next));
@@ -147,6 +150,14 @@ void unit_end(struct unit *u, enum monitor_resource_state state, uint32_t code, 
     u->life->ops->terminate(u->handler);
 }
 
+void unit_tell_stop(struct unit *u)
+{
+    const struct bytes *instructions = &u->life->stop_instructions;
+
+    u->may_retry = !u->life->context.must_stop;
+    u->life->ops->offline(u->handler, instructions->data, instructions->len);
+}
+
 /* ------------------------------------------------------------------- pending */
 
 static void unit_on_checkpoint(uint32_t checkpoint, void *data)
@@ -169,10 +180,12 @@ static void unit_on_offline(struct unit *u, uint32_t code, const char *text)
     if (u->state == MONITOR_OFFLINE_PENDING) {
         unit_over(u, MONITOR_OFFLINE, code, text);
     } else {
-        char *end_text = u->end_text;
+        /* A stop within the budget says so if it has taken another way than it was told. */
+        char *end_text = code != 0 && code != u->end_code && !u->terminated
+                             ? xasprintf("%s; %s", u->end_text, text)
+                             : xstrdup(u->end_text);
 
         assert(u->state == MONITOR_TERMINATING);
-        u->end_text = NULL;
         unit_over(u, u->end_state, u->end_code, end_text);
         free(end_text);
     }
@@ -188,12 +201,22 @@ static void unit_on_failure(struct unit *u, uint32_t code, const char *text)
 
 static void unit_on_stays(struct unit *u, uint32_t code, const char *text)
 {
+    /* The stop has become unavoidable meanwhile: the handler may know a gentler way than a kill. */
+    if (u->may_retry && u->life->context.must_stop && !u->terminated) {
+        if (u->state == MONITOR_OFFLINE_PENDING)
+            unit_arm_limit(u);
+        u->checkpoint = 0;
+        unit_tell_stop(u);
+        return;
+    }
     if (u->state != MONITOR_OFFLINE_PENDING || !u->may_stay) {
         unit_on_failure(u, code, text);
         return;
     }
     stop_timers(u);
+    u->must_end = u->may_retry = false;
     life_set_destination(u->life, NULL, NULL);
+    life_instruct(u->life, NULL, 0);
     unit_limit_start(u, u->life->pending_timeout_ms); /* The limit of its checks. */
     unit_enter(u, MONITOR_ONLINE, code == 0 ? ERROR_RESOURCE_FAILED : code, text);
     unit_plan_checks(u);
@@ -218,6 +241,7 @@ static void unit_on_status(enum handler_status status, uint32_t code, const char
         if (u->state != MONITOR_ONLINE_PENDING)
             return;
         stop_timers(u);
+        u->was_online = true;
         unit_enter(u, MONITOR_ONLINE, code, text);
         unit_plan_checks(u);
         return;
@@ -302,7 +326,7 @@ static void unit_start(struct unit *u, struct life *life)
     u->checkpoint = 0;
     u->refusal = MONITOR_REFUSES_NOTHING;
     u->forget = false;
-    u->ended = false;
+    u->ended = u->was_online = u->must_end = u->may_retry = false;
     set_text(&u->name, life->context.resource);
     set_text(&u->group, life->context.group);
     if (why.code != 0 || !u->env->may_start(life, &why, u->env->data)) {
@@ -340,14 +364,51 @@ void unit_online(struct unit *u, const struct monitor_order *order)
         unit_end(u, MONITOR_OFFLINE, 0, "a newer order to come online");
 }
 
+/* Answer an order to go offline that has come too late: the life is ending, or has failed. */
+static void unit_miss_stop(struct unit *u, bool has_ended_itself)
+{
+    bool is_ending = u->state == MONITOR_TERMINATING;
+    uint32_t code = is_ending ? u->end_code : u->code;
+    char *text;
+
+    if (u->was_online && !has_ended_itself) {
+        code = code != 0 ? code : ERROR_PROCESS_ABORTED;
+        text = xasprintf("it was ended before it could stop in order: %s",
+                         is_ending ? u->end_text : u->text);
+    } else {
+        code = 0;
+        text = xstrdup(is_ending ? u->end_text : "was not running");
+    }
+    if (is_ending) {
+        u->forget = false;
+        set_end(u, MONITOR_OFFLINE, code, text);
+        u->env->changed(u, u->env->data);
+    } else {
+        unit_enter(u, MONITOR_OFFLINE, code, text);
+    }
+    free(text);
+}
+
+static bool is_outdated(const struct unit *u, const struct monitor_stop *stop)
+{
+    if (u->waiting != NULL)
+        return stop->next <= u->waiting->operation;
+    if (stop->insists && u->state == MONITOR_ONLINE)
+        return stop->next < u->operation;
+    return stop->next <= u->operation;
+}
+
 void unit_offline(struct unit *u, const struct monitor_stop *stop)
 {
-    if (stop->next <= u->operation || (u->waiting != NULL && stop->next <= u->waiting->operation))
+    bool has_ended_itself = u->ended;
+
+    if (is_outdated(u, stop))
         return;
     life_free(u->waiting);
     u->waiting = NULL;
     u->operation = stop->next;
     u->ended = false;
+    u->must_end = true;
     /* Only a resource that has come online can stay online. */
     u->may_stay = stop->may_stay && u->state == MONITOR_ONLINE;
     switch (u->state) {
@@ -357,23 +418,23 @@ void unit_offline(struct unit *u, const struct monitor_stop *stop)
         if (stop->properties != NULL)
             life_renew(u->life, stop->properties->data, stop->properties->len);
         life_set_destination(u->life, stop->destination, stop->destination_host);
+        life_instruct(u->life, stop->instructions, stop->instructions_len);
         u->life->context.must_stop = !u->may_stay;
         unit_limit_stop(u, stop->pending_timeout_ms);
         u->checkpoint = 0;
         unit_enter(u, MONITOR_OFFLINE_PENDING, 0, "");
         unit_arm_limit(u);
-        u->life->ops->offline(u->handler, stop->instructions, stop->instructions_len);
+        unit_tell_stop(u);
         return;
     case MONITOR_OFFLINE_PENDING: /* Already under way; report it under the newer operation. */
+        u->life->context.must_stop = true;
         u->env->changed(u, u->env->data);
         return;
-    case MONITOR_TERMINATING: /* Let the termination end in OFFLINE. */
-        u->forget = false;
-        set_end(u, MONITOR_OFFLINE, 0, u->end_text);
-        u->env->changed(u, u->env->data);
+    case MONITOR_TERMINATING:
+    case MONITOR_FAILED:
+        unit_miss_stop(u, has_ended_itself);
         return;
     case MONITOR_OFFLINE:
-    case MONITOR_FAILED:
         unit_enter(u, MONITOR_OFFLINE, 0, "was not running");
         return;
     }
@@ -388,6 +449,14 @@ void unit_configure(struct unit *u, const uint8_t *properties, size_t len)
     life_renew(u->life, properties, len);
     if (u->life->ops->configured != NULL)
         u->life->ops->configured(u->handler);
+}
+
+void unit_instruct(struct unit *u, const uint8_t *instructions, size_t len)
+{
+    if (u->waiting != NULL)
+        life_instruct(u->waiting, instructions, len);
+    else if (u->state == MONITOR_ONLINE_PENDING || u->state == MONITOR_ONLINE)
+        life_instruct(u->life, instructions, len);
 }
 
 void unit_fail(struct unit *u, uint64_t operation, uint32_t code, const char *text)
@@ -414,11 +483,11 @@ void unit_terminate(struct unit *u)
     u->waiting = NULL;
     u->forget = true;
     if (unit_is_live(u)) {
-        unit_end(u, MONITOR_OFFLINE, 0, "terminated");
+        unit_end(u, MONITOR_OFFLINE, u->must_end ? ERROR_PROCESS_ABORTED : 0, "terminated");
         return;
     }
     if (u->state != MONITOR_NEW)
-        unit_enter(u, MONITOR_OFFLINE, 0, "terminated");
+        unit_enter(u, MONITOR_OFFLINE, u->must_end ? u->code : 0, "terminated");
     u->env->forgotten(u, u->env->data);
 }
 

@@ -4,7 +4,10 @@
  * order to go online or offline has an operation number, which only rises. An order whose number is
  * not higher than the last one changes nothing, so orders may be repeated. A new life begins only
  * when the one before is over. A life that stays online against an order to go offline goes on
- * under the number of that order. Loop thread only. */
+ * under the number of that order.
+ *
+ * Invariant: a life that has been online answers an order to go offline with OFFLINE and code 0
+ * only if its handler has said so, or if it has ended by itself in good order. Loop thread only. */
 #ifndef HOLDFAST_RESOURCES_UNIT_H
 #define HOLDFAST_RESOURCES_UNIT_H
 
@@ -51,6 +54,9 @@ void unit_offline(struct unit *u, const struct monitor_stop *stop);
 /* Store the current properties, to use them at the next stop. A stop that is under way keeps those
  * that it began with. */
 void unit_configure(struct unit *u, const uint8_t *properties, size_t len);
+/* Store the instructions for a stop at the end of the lease. A stop that is under way keeps its
+ * own. */
+void unit_instruct(struct unit *u, const uint8_t *instructions, size_t len);
 /* Terminate the resource, then report FAILED. Does nothing if `operation` is not the present
  * one. */
 void unit_fail(struct unit *u, uint64_t operation, uint32_t code, const char *text);

@@ -5,7 +5,8 @@
 #include "base/log.h"
 #include "resources/monitor/unit_private.h"
 
-/* Stop a resource that has a budget as if it were taken offline, unless its type ends at once. If
+/* Stop a resource that has a budget as if it were taken offline, with the instructions that it has
+ * got in advance, unless its type ends at once. If
  * it is being stopped or terminated already, let that go on. Its state is TERMINATING until it has
  * ended. */
 static void unit_stop_until(struct unit *u, uint64_t hard_ms, uint32_t code, const char *text)
@@ -25,7 +26,7 @@ static void unit_stop_until(struct unit *u, uint64_t hard_ms, uint32_t code, con
         u->terminated = true;
         u->life->ops->terminate(u->handler);
     } else if (!stops) {
-        u->life->ops->offline(u->handler, NULL, 0);
+        unit_tell_stop(u);
     }
 }
 

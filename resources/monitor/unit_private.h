@@ -24,6 +24,9 @@ struct unit {
     bool unwatched;
     enum monitor_refusal refusal; /* In FAILED: where it is useless to try again. */
     bool may_stay;                /* In OFFLINE_PENDING: see struct monitor_stop. */
+    bool may_retry;               /* The handler's offline() came without `must_stop`. */
+    bool was_online;              /* The present or last life has come online. */
+    bool must_end;  /* `operation` is an order to go offline, and the life has not stayed. */
     bool ended;     /* In TERMINATING and OFFLINE: it has stopped by itself, in good order. */
     char *obstacle; /* Reason why the resource cannot end yet; NULL: none is known. */
     long pid;
@@ -58,6 +61,9 @@ void unit_end(struct unit *u, enum monitor_resource_state state, uint32_t code, 
  * resource. */
 void unit_begin_end(struct unit *u, enum monitor_resource_state state, uint32_t code,
                     const char *text);
+
+/* Have the handler stop the resource in order, with the life's `stop_instructions`. */
+void unit_tell_stop(struct unit *u);
 
 /* Note what the end of the resource waits for. Logs and reports only a new text. */
 void unit_on_note(const char *text, void *data);

@@ -350,16 +350,30 @@ bool holds_has_timely_stop(int fd)
 
 /* -------------------------------------------------------------------- orders */
 
-uint64_t holds_append_order(int fd, const struct bytes *order)
+bool holds_write_order(int fd, uint64_t offset, const struct bytes *order)
 {
-    off_t offset = lseek(fd, 0, SEEK_END);
     uint64_t len = order->len;
 
     errno = ENOSPC; /* A short write sets no errno. */
-    if (offset < HOLDS_FIRST_ORDER || pwrite(fd, &len, sizeof len, offset) != sizeof len ||
-        pwrite(fd, order->data, len, offset + (off_t)sizeof len) != (ssize_t)len)
-        return 0;
-    return (uint64_t)offset;
+    return pwrite(fd, &len, sizeof len, (off_t)offset) == sizeof len &&
+           pwrite(fd, order->data, len, (off_t)(offset + sizeof len)) == (ssize_t)len;
+}
+
+uint64_t holds_reserve_order(int fd, size_t len)
+{
+    off_t offset = lseek(fd, 0, SEEK_END);
+
+    errno = offset < HOLDS_FIRST_ORDER
+                ? ENOSPC
+                : posix_fallocate(fd, offset, (off_t)(sizeof(uint64_t) + len));
+    return errno == 0 ? (uint64_t)offset : 0;
+}
+
+uint64_t holds_append_order(int fd, const struct bytes *order)
+{
+    uint64_t offset = holds_reserve_order(fd, order->len);
+
+    return offset != 0 && holds_write_order(fd, offset, order) ? offset : 0;
 }
 
 bool holds_read_order(int fd, uint64_t offset, struct bytes *ret)

@@ -121,6 +121,11 @@ static inline uint32_t holds_stop_share_ms(uint32_t budget_ms)
 /* Append an order. Returns its offset, or 0 with errno. The first is at HOLDS_FIRST_ORDER. */
 enum { HOLDS_FIRST_ORDER = HOLDS_MAX * sizeof(struct hold) + 2 * sizeof(uint64_t) };
 uint64_t holds_append_order(int fd, const struct bytes *order);
+/* Allocate room for an order of `len` bytes at the end, so that holds_write_order() succeeds there
+ * when the file system is full. Returns its offset, or 0 with errno. */
+uint64_t holds_reserve_order(int fd, size_t len);
+/* Write an order over the last one, or into the reserved room. False with errno. */
+bool holds_write_order(int fd, uint64_t offset, const struct bytes *order);
 /* Append the order at `offset` to `ret`; false if there is none. */
 bool holds_read_order(int fd, uint64_t offset, struct bytes *ret);
 

@@ -8,7 +8,6 @@
 #include <unistd.h>
 
 #include "base/error.h"
-#include "base/log.h"
 #include "base/memory.h"
 #include "resources/run/credentials.h"
 #include "resources/run/holds.h"
@@ -141,10 +140,12 @@ static void on_expired(void *data)
 {
     struct handler *h = data;
 
-    if (h->state == DRIVEN_STOPPING)
-        driven_end(h, true, "");
-    else
+    if (h->state != DRIVEN_STOPPING) {
         driven_fail(h, HANDLER_FAILED, ERROR_CLUSTER_NODE_DOWN, "lease expired");
+        return;
+    }
+    h->end_code = ERROR_CLUSTER_NODE_DOWN;
+    driven_end(h, true, "killed: it had not stopped when the time after its lease was over");
 }
 
 static void on_lost(void *data)
@@ -206,8 +207,9 @@ static bool prepare(struct handler *h, const uint8_t *instructions, size_t len)
     h->driver.holds_fd = holds_create(h->driver.holds_path);
     if (h->driver.holds_fd < 0)
         return false;
-    h->order = driver_order_append(h->driver.holds_fd, h->context, instructions, len, NULL);
-    if (h->order == 0 || socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, link) != 0)
+    h->order = HOLDS_FIRST_ORDER;
+    h->stop_order = driver_order_start(h->driver.holds_fd, h->context, instructions, len);
+    if (h->stop_order == 0 || socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, link) != 0)
         return false;
     h->link = link[0];
     h->driver.link_fd = link[1];
@@ -260,8 +262,6 @@ static void driven_online(struct handler *h, const uint8_t *instructions, size_t
 
 static void driven_offline(struct handler *h, const uint8_t *instructions, size_t len)
 {
-    uint64_t order;
-
     if (driven_is_over(h)) { /* The failure has not been reported yet. */
         driven_end(h, true, "");
         return;
@@ -270,14 +270,10 @@ static void driven_offline(struct handler *h, const uint8_t *instructions, size_
         driven_end(h, false, "");
         return;
     }
-    order =
-        driver_order_append(h->driver.holds_fd, h->context, instructions, len,
-                            h->next_instruction.type == VALUE_UINT ? &h->next_instruction : NULL);
-    h->next_instruction.type = VALUE_NIL;
-    if (order == 0) /* With no room in /run, stop as the first order says. */
-        log_warn("driver", "%s: its instructions are lost: %s", h->context->resource,
-                 strerror(errno));
-    h->order = order != 0 ? order : h->order;
+    h->order_code = driver_order_stop(
+        h->driver.holds_fd, h->stop_order, h->context, instructions, len,
+        h->next_instruction.type == VALUE_UINT ? &h->next_instruction : NULL, &h->order_lack);
+    h->order = h->stop_order;
     h->state = DRIVEN_STOPPING;
     h->check = 0;
     h->tries = h->checkpoint = 0;

@@ -87,8 +87,11 @@ static void hear_trouble(struct handler *h, const struct driver_message *m)
 {
     if (m->value == DRIVER_STAYS_ONLINE && h->state == DRIVEN_STOPPING) {
         h->state = DRIVEN_ONLINE;
-        guardian_go_on(h->guardian);
-        driven_call_next(h);
+        if (!h->context->must_stop) { /* Otherwise offline() or terminate() follows at once. */
+            h->next_instruction.type = VALUE_NIL;
+            guardian_go_on(h->guardian);
+            driven_call_next(h);
+        }
         driven_status(h, HANDLER_STAYS_ONLINE, m->code, m->text);
     } else if (m->value == DRIVER_ENDED && h->state == DRIVEN_ONLINE) {
         driven_fail(h, HANDLER_ENDED, 0, m->text);
@@ -99,6 +102,16 @@ static void hear_trouble(struct handler *h, const struct driver_message *m)
     } else {
         driven_fail(h, HANDLER_FAILED, m->code, m->text);
     }
+}
+
+static void hear_stopped(struct handler *h, const struct driver_message *m)
+{
+    char text[sizeof h->text];
+
+    h->end_code = h->order_code != 0 ? h->order_code : m->code;
+    snprintf(text, sizeof text, "%s%s%s", h->order_code != 0 ? h->order_lack : "",
+             h->order_code != 0 && m->text[0] != '\0' ? "; " : "", m->text);
+    driven_end(h, false, text);
 }
 
 static void hear_answer(struct handler *h, const struct driver_message *m)
@@ -117,8 +130,7 @@ static void hear_answer(struct handler *h, const struct driver_message *m)
     } else if (m->value != DRIVER_DONE) {
         hear_trouble(h, m);
     } else if (verb == DRIVER_OFFLINE) {
-        h->end_code = m->code;
-        driven_end(h, false, m->text);
+        hear_stopped(h, m);
     } else if (verb == DRIVER_FIND) {
         h->knows = true;
         driven_call_next(h);

@@ -37,6 +37,9 @@ struct handler {
     struct driver_call call; /* The call that the driver works on; verb 0: none. */
     enum driver_verb check;  /* The check that the monitor waits for; 0: none. */
     uint64_t order;          /* Offset of the newest order. */
+    uint64_t stop_order;     /* Offset of the room for the order to stop. */
+    uint32_t order_code;     /* Not 0: the order to stop lacks something, */
+    const char *order_lack;  /* and this static text says what. */
     struct control_command control;
     struct value next_instruction; /* For the next offline, from a control; nil: none. */
     uint64_t again_ms;

@@ -148,8 +148,9 @@ static enum driver_outcome container_offline(struct driver *d)
         output_finish(d);
         start_undo(d, ENGINE_GLANCE_MS);
     }
-    if (overdue)
-        return driver_say(DRIVER_DONE, 0, "killed: the container did not stop within StopTimeout");
+    if (overdue) /* A StopTimeout of 0 asks for the kill. */
+        return driver_say(DRIVER_DONE, limit_ms != 0 ? ERROR_RESOURCE_CALL_TIMED_OUT : 0,
+                          "killed: the container did not stop within StopTimeout");
     return DRIVER_DONE;
 }
 

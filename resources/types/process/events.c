@@ -1,5 +1,6 @@
 /* Follows a process by the events of its guardian, and reports to the monitor. */
 #include <inttypes.h>
+#include <signal.h>
 #include <stdio.h>
 #include <sys/wait.h>
 
@@ -49,6 +50,7 @@ const char *process_describe(struct arena *a, const char *who, int wait_status)
 static void become_online(struct handler *h)
 {
     h->state = PROCESS_ONLINE;
+    h->was_ready = true;
     status(h, HANDLER_ONLINE, 0,
            h->status[0] != '\0' ? arena_printf(&h->arena, "online: %s", h->status) : "online");
 }
@@ -92,11 +94,35 @@ static bool is_backgrounded(const struct handler *h, int wait_status)
            clock_boot_ms() - h->started_ms < SOON_MS;
 }
 
+/* Note the first reason why the stop that is under way does not go as it was told. */
+static void note_cut(struct handler *h, uint32_t code, const char *text)
+{
+    if (h->state != PROCESS_STOPPING || h->kills || h->cut_code != 0)
+        return;
+    h->cut_code = code;
+    h->cut = text;
+}
+
+/* Return whether the main process has crashed, or was killed by a third party. Any exit status is
+ * fine in a stop, and so is any signal that StopSignal or StopCommand may have sent. */
+static bool has_crashed(const struct handler *h, int wait_status)
+{
+    int signal_number = WIFSIGNALED(wait_status) ? WTERMSIG(wait_status) : 0;
+
+    if (h->killed || signal_number == h->plan.stop_signal)
+        return false;
+    if (signal_number == SIGKILL)
+        return h->plan.commands[GUARDIAN_STOP] == NULL;
+    return signal_number == SIGSEGV || signal_number == SIGBUS || signal_number == SIGILL ||
+           signal_number == SIGFPE || signal_number == SIGABRT;
+}
+
 static void on_exited(int wait_status, void *data)
 {
     struct handler *h = data;
     const char *text = process_describe(&h->arena, "", wait_status);
 
+    h->exited = true;
     h->context->events->pid(0, h->context->data);
     if (h->plan.one_shot && wait_status == 0) {
         h->remark[0] = '\0';
@@ -111,7 +137,9 @@ static void on_exited(int wait_status, void *data)
                             "%s soon after its start: CommandLine must stay in the "
                             "foreground",
                             text);
-    /* If the service is being stopped, any kind of exit is fine. */
+    if (has_crashed(h, wait_status))
+        note_cut(h, ERROR_PROCESS_ABORTED,
+                 arena_printf(&h->arena, "its stop was cut short: %s", text));
     if (h->state != PROCESS_STOPPING)
         fail(h, ERROR_RESOURCE_FAILED, process_with_status(h, text, &h->arena));
 }
@@ -134,6 +162,21 @@ static void answer_check(struct handler *h, int wait_status, const char *remark)
                                  : process_describe(&a, "CheckCommand ", wait_status);
     h->context->events->alive(wait_status == 0, text, h->context->data);
     arena_release(&a);
+}
+
+/* Send the stop signal, because StopCommand has failed. Exit status 1 is how a command asks for the
+ * signal; any other failure means that the service is not stopped as configured. */
+static void stop_by_signal(struct handler *h, int wait_status)
+{
+    const char *failure = process_describe(&h->arena, "StopCommand ", wait_status);
+    bool is_meant = WIFEXITED(wait_status) && WEXITSTATUS(wait_status) == 1;
+    const char *name = h->plan.stop_signal == SIGTERM ? "SIGTERM" : "its StopSignal";
+
+    log_warn("process", "%s: %s; sending %s", h->context->resource, failure, name);
+    if (h->was_ready && !h->exited && !is_meant)
+        note_cut(h, ERROR_RESOURCE_FAILED,
+                 arena_printf(&h->arena, "%s, so the service got %s instead", failure, name));
+    guardian_stop(h->guardian, true);
 }
 
 static void on_ran(enum guardian_command command, int wait_status, void *data)
@@ -165,10 +208,7 @@ static void on_ran(enum guardian_command command, int wait_status, void *data)
         log_warn("process", "%s: %s", h->context->resource,
                  process_describe(&h->arena, "StopCommand ", wait_status));
     } else if (command == GUARDIAN_STOP && h->state == PROCESS_STOPPING && !h->killed && !good) {
-        log_warn("process", "%s: %s; sending %s", h->context->resource,
-                 process_describe(&h->arena, "StopCommand ", wait_status),
-                 h->plan.stop_signal == SIGTERM ? "SIGTERM" : "its StopSignal");
-        guardian_stop(h->guardian, true);
+        stop_by_signal(h, wait_status);
     } else if (command == GUARDIAN_STOP && !good) {
         /* The service has ended, so StopCommand may have found nothing to stop. */
         log_info("process", "%s: %s", h->context->resource,
@@ -238,6 +278,12 @@ static void on_exceeded(const char *text, void *data)
     fail(data, ERROR_RESOURCE_FAILED, text);
 }
 
+static void on_expired(void *data)
+{
+    note_cut(data, ERROR_CLUSTER_NODE_DOWN,
+             "killed: it had not stopped when the time after its lease was over");
+}
+
 static void on_lost(void *data)
 {
     struct handler *h = data;
@@ -259,10 +305,13 @@ static void report_gone(struct handler *h)
     else if (h->misinstructed)
         status(h, HANDLER_FAILED, ERROR_INVALID_DATA,
                "the instructions cannot be read; it was stopped the usual way instead");
-    else if (h->killed)
-        status(h, HANDLER_OFFLINE, 0,
+    else if (h->killed) /* A StopTimeout of 0 asks for the kill. */
+        status(h, HANDLER_OFFLINE,
+               process_stop_timeout_ms(h) != 0 ? ERROR_RESOURCE_CALL_TIMED_OUT : 0,
                arena_printf(&h->arena, "did not stop in StopTimeout (%" PRIu32 " ms): killed",
                             process_stop_timeout_ms(h)));
+    else if (h->cut_code != 0)
+        status(h, HANDLER_OFFLINE, h->cut_code, h->cut);
     else
         status(h, HANDLER_OFFLINE, 0, "offline");
 }
@@ -316,6 +365,7 @@ const struct guardian_events process_guardian_events = {
     .notified = on_notified,
     .stalled = on_stalled,
     .exceeded = on_exceeded,
+    .expired = on_expired,
     .lost = on_lost,
     .gone = on_gone,
 };

@@ -106,6 +106,7 @@ static void process_offline(struct handler *h, const uint8_t *instructions, size
     }
     guardian_set_undo(h->guardian, process_stop_timeout_ms(h));
     if (orderly == 0) {
+        h->kills = true;
         guardian_kill(h->guardian);
         return;
     }
@@ -131,6 +132,7 @@ static void process_terminate(struct handler *h)
     uv_timer_stop(&h->timer);
     h->state = PROCESS_TERMINATING;
     h->killed = h->misinstructed = false;
+    h->cut_code = 0;
     if (h->guardian != NULL)
         guardian_kill(h->guardian);
     else

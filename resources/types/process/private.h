@@ -38,6 +38,11 @@ struct handler {
     int stop_status;    /* Wait status of the last run of StopCommand. */
     bool stop_ran;      /* A run of StopCommand has ended. */
     bool killed;        /* StopTimeout ran out. */
+    bool was_ready;     /* It has come online, so StopCommand has something to talk to. */
+    bool exited;        /* The main process has ended. */
+    bool kills;         /* The instruction has asked for a kill. */
+    uint32_t cut_code;  /* Not 0: the stop has not gone as it was told, */
+    const char *cut;    /* and this text in `arena` says how. */
     bool misinstructed; /* The offline instruction was not valid. */
     bool lost;          /* The guardian was killed, so it has not run StopCommand. */
     bool undone;        /* Another guardian has run StopCommand instead. */

@@ -14,21 +14,25 @@
 #include "resources/driver/program.h"
 #include "resources/driver/secrets.h"
 
-static const char *const *environment(struct driver *d, uint32_t time_ms)
+static const char *const *environment(struct driver *d, const char *verb, uint32_t time_ms)
 {
+    bool stops = strcmp(verb, "offline") == 0;
+    /* Any other verb would get the instruction of the start, which is not meant for it. */
+    const struct value *instruction = stops || strcmp(verb, "online") == 0 ? d->instruction : NULL;
     const char **own = driver_strings(d, "Environment"), **all;
     size_t count = 0;
 
     while (own[count] != NULL)
         count++;
-    all = arena_alloc(&d->call, (count + 4) * sizeof *all);
+    all = arena_alloc(&d->call, (count + 5) * sizeof *all);
     memcpy(all, own, count * sizeof *all);
     all[count++] = arena_printf(&d->call, "HOLDFAST_TIMEOUT_MS=%" PRIu32, time_ms);
-    if (d->instruction != NULL && d->instruction->type == VALUE_UINT)
-        all[count++] =
-            arena_printf(&d->call, "HOLDFAST_INSTRUCTION=%" PRIu64, d->instruction->uint);
-    else if (d->instruction != NULL)
-        all[count++] = arena_printf(&d->call, "HOLDFAST_INSTRUCTION=%s", d->instruction->str);
+    if (instruction != NULL && instruction->type == VALUE_UINT)
+        all[count++] = arena_printf(&d->call, "HOLDFAST_INSTRUCTION=%" PRIu64, instruction->uint);
+    else if (instruction != NULL)
+        all[count++] = arena_printf(&d->call, "HOLDFAST_INSTRUCTION=%s", instruction->str);
+    if (stops && driver_must_stop(d))
+        all[count++] = "HOLDFAST_MUST_STOP=1";
     if (d->destination != NULL)
         all[count] = arena_printf(&d->call, "HOLDFAST_DESTINATION=%s", d->destination);
     return all;
@@ -59,7 +63,7 @@ static bool run_for(struct driver *d, const char *verb, uint32_t limit_ms,
     const char *user = driver_text(d, "User");
     const struct program script = {
         .argv = (const char *const[]){driver_text(d, "ScriptFilepath"), verb, NULL},
-        .environment = environment(d, time_for(d, verb, limit_ms)),
+        .environment = environment(d, verb, time_for(d, verb, limit_ms)),
         .user = user[0] != '\0' ? user : NULL,
         .limit_ms = limit_ms,
         .progress = arena_printf(&d->call, "the script's %s", verb),
@@ -205,7 +209,7 @@ static int script_control(struct driver *d, uint32_t function, uint32_t time_ms)
 
     return program_become(&(struct program){
         .argv = (const char *const[]){driver_text(d, "ScriptFilepath"), "control", number, NULL},
-        .environment = environment(d, time_ms),
+        .environment = environment(d, "control", time_ms),
         .user = user[0] != '\0' ? user : NULL,
     });
 }

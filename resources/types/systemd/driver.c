@@ -359,7 +359,12 @@ static enum driver_outcome systemd_offline(struct driver *d)
     if (holds_find(d->holds, HOLD_UNDO, NULL))
         return undo(d);
     if (stop(d, &s) < 0)
-        return driver_say(DRIVER_DONE, 0, "killed: %s", manager.error);
+        return driver_deviate(ERROR_PROCESS_ABORTED, "killed: %s", manager.error);
+    /* Many services exit with a status other than 0 when they are told to stop. Any other result
+     * means that a time-out, a signal or a limit has ended the unit. */
+    if (strcmp(s.result, "success") != 0 && strcmp(s.result, "exit-code") != 0)
+        return driver_deviate(ERROR_PROCESS_ABORTED, "its stop was cut short: %s",
+                              service_describe_end(&s, &d->call));
     if (strcmp(s.result, "success") != 0)
         return driver_say(DRIVER_DONE, 0, "stopped: %s", service_describe_end(&s, &d->call));
     return DRIVER_DONE;
