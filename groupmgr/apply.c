@@ -5,6 +5,7 @@
 #include "groupmgr/commands/handlers.h"
 #include "groupmgr/double_run.h"
 #include "groupmgr/rules/auto_start.h"
+#include "groupmgr/rules/call_outcome.h"
 #include "groupmgr/rules/clock.h"
 #include "groupmgr/rules/cold_start.h"
 #include "groupmgr/rules/dependency_order.h"
@@ -204,6 +205,8 @@ static void settle_all(struct cluster *c)
 
 static void dispatch(struct cluster *c, const struct command *cmd, struct reply *reply)
 {
+    unsigned first_event = cluster_change_count(c);
+
     c->command = cmd->kind;
     reply->code = author_check(c, cmd, reply);
     if (reply->code != 0)
@@ -219,6 +222,8 @@ static void dispatch(struct cluster *c, const struct command *cmd, struct reply 
     else
         reply->code = refuse(reply, ERROR_INVALID_PARAMETER, "command %u", (unsigned)cmd->kind);
     settle_all(c);
+    outcome_open(c, cmd, reply->code);
+    outcomes_follow(c, first_event);
     c->by = NULL;
 }
 
@@ -273,6 +278,7 @@ void cluster_apply(struct cluster *c, uint64_t stamp_ms, const struct command *c
 
     timers_run(c);
     settle_all(c);
+    outcomes_follow(c, 0);
     sessions_forget(c);
 
     if (cmd->client == 0)

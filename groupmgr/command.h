@@ -94,6 +94,12 @@ enum report_event {
 
 enum { OUTCOMES_LEVEL = 3 }; /* Builds that know only earlier levels cannot read these reports. */
 
+/* The code of a REPORT_ONLINE that says only that the service was started: it cannot tell when it
+ * is ready. Any other code of that report says that the resource has lost the state that it was to
+ * resume. A code of a REPORT_OFFLINE says that the resource did not stop as it was told. Builds
+ * that know only earlier levels than KEPT_OUTCOMES_LEVEL ignore the codes of these two reports. */
+enum { REPORT_CODE_UNPROVED = 997 }; /* ERROR_IO_PENDING */
+
 struct report {
     uint64_t resource;  /* Id. */
     uint64_t operation; /* resource.operation of the start or stop that it is about. */

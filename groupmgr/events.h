@@ -28,5 +28,8 @@ struct event {
 
 /* Get the name of `e->from` or `e->to`; "?" if the object has no states. */
 const char *event_state_name(const struct event *e, uint32_t state);
+/* Return whether the group's event `e`, the last that names an operation, says that another
+ * operation has taken its place. */
+bool event_gives_way(const struct event *e);
 
 #endif

@@ -224,12 +224,15 @@ enum cause {
     CAUSE_KEYS_CHANGED,   /* A node has other keys. */
     CAUSE_INVITED,
     CAUSE_INVITATION_REVOKED,
-    CAUSE_LINK_CHANGED, /* A node reports that an adapter has got or lost its link. */
+    CAUSE_LINK_CHANGED,  /* A node reports that an adapter has got or lost its link. */
     CAUSE_RULES_CUT_OFF, /* The rules did not come to an end: a fault in Holdfast. */
     CAUSE_COUNT
 };
 /* True if `cause` says why a node lost its lease. */
 bool cause_is_lapse(enum cause cause);
+/* True if `cause` ends all that runs on a node. Its resources become Offline without having been
+ * told to stop. */
+bool cause_ends_lives(enum cause cause);
 const char *cause_name(enum cause c); /* "node-lease-expired"; stable, for programs. */
 
 /* A text for people. Its template has '@' where the name of a node belongs, and '#' for that of a

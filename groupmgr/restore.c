@@ -11,6 +11,7 @@
 #include "groupmgr/state/fields.h"
 #include "groupmgr/state/network.h"
 #include "groupmgr/state/node_types.h"
+#include "groupmgr/state/outcome_store.h"
 #include "groupmgr/state/record.h"
 #include "groupmgr/state/registry_store.h"
 #include "groupmgr/state/restore_group.h"
@@ -148,7 +149,8 @@ static bool cluster_read_all(struct cluster *c, const struct value *v)
         !items_read(c, &r, "resources", resource_read) ||
         !type_sets_read(c, &r, value_get_array(v, "nodes")) || !descriptions_read(c, &r) ||
         !access_read(c, &r) || !networks_read(c, &r) || !registry_read(c, &r) ||
-        !items_read(c, &r, "sessions", session_read) || !items_read(c, &r, "events", event_read))
+        !outcomes_read(c, &r) || !items_read(c, &r, "sessions", session_read) ||
+        !items_read(c, &r, "events", event_read))
         return false;
     accounts_make(c);
     again = r;

@@ -10,6 +10,7 @@
 #include "base/memory.h"
 #include "groupmgr/next_stop.h"
 #include "node/executor_private.h"
+#include "node/readiness.h"
 #include "node/relay.h"
 
 /* --------------------------------------------------------------------- locals */
@@ -297,6 +298,11 @@ static void order_or_hold(struct executor *x, struct local *l, const struct reso
         executor_order_online(x, l, r);
 }
 
+static uint32_t online_code(const struct local *l, const struct resource *r)
+{
+    return l->code == 0 && !resource_tells_ready(r) ? REPORT_CODE_UNPROVED : l->code;
+}
+
 static void while_online_pending(struct executor *x, struct local *l, const struct resource *r)
 {
     /* Do not start a life again that ended with its monitor. A report that the life has failed may
@@ -317,7 +323,7 @@ static void while_online_pending(struct executor *x, struct local *l, const stru
         return;
     }
     if (l->state == MONITOR_ONLINE)
-        report(x, l, REPORT_ONLINE, l->code, l->text, r->operation);
+        report(x, l, REPORT_ONLINE, online_code(l, r), l->text, r->operation);
     else if (!local_runs(l))
         report(x, l, end_event(x, l), l->code, l->text, r->operation);
     else if (r->fail_requested)

@@ -134,6 +134,8 @@ uint32_t apply_group_online(struct cluster *c, const struct command *cmd, struct
     was_online = g->group.persistent_online;
     wanted_set_all(c, g, true);
     counters_reset(c, g);
+    for (unsigned i = 0; i < g->group.resource_count; i++)
+        resource_acknowledge(c, resource_record(g->group.resources[i]));
     if (waits) {
         online_queue(c, g, cmd);
         preempt_for(c, g);

@@ -125,6 +125,7 @@ uint32_t apply_resource_online(struct cluster *c, const struct command *cmd, str
         return code;
 
     begin(c, r, OPERATION_ONLINE, CAUSE_REQUESTED_ONLINE, cmd);
+    resource_acknowledge(c, r);
     /* If another node was chosen, nothing of the group runs: change the owner at once, and start
      * all wanted resources on the new owner. */
     if (d.host != g->owner) {

@@ -8,6 +8,7 @@
 #include "groupmgr/state/digest.h"
 #include "groupmgr/state/event.h"
 #include "groupmgr/state/level.h"
+#include "groupmgr/state/outcome_store.h"
 #include "groupmgr/state/predicates.h"
 #include "groupmgr/state/property.h"
 #include "groupmgr/state/refuse.h"
@@ -49,6 +50,8 @@ void level_enter(struct cluster *c, uint32_t level)
     assert(level > c->level);
     if (c->level < CALL_UNTIL_LEVEL && level >= CALL_UNTIL_LEVEL)
         sessions_refresh(c);
+    if (c->level < KEPT_OUTCOMES_LEVEL && level >= KEPT_OUTCOMES_LEVEL)
+        outcomes_forget(c);
     c->level = level;
     changed_all(c);
     DL_FOREACH(c->groups, g)

@@ -8,9 +8,11 @@
 #include <string.h>
 
 #include "groupmgr/commands/handlers.h"
+#include "groupmgr/rules/call_outcome.h"
 #include "groupmgr/rules/failure.h"
 #include "groupmgr/rules/outcome.h"
 #include "groupmgr/state/digest.h"
+#include "groupmgr/state/level.h"
 #include "groupmgr/state/predicates.h"
 #include "groupmgr/state/record.h"
 #include "groupmgr/state/transition.h"
@@ -45,9 +47,13 @@ static void report_failure(struct cluster *c, struct resource_record *r, enum ca
 static void report_end(struct cluster *c, struct resource_record *r, enum resource_state next,
                        const struct report *report)
 {
-    char text[REPORT_TEXT_BYTES_MAX + 1];
+    char buf[REPORT_TEXT_BYTES_MAX + 1];
+    const char *text = report_text(report, buf);
+    bool keeps_code = c->level >= KEPT_OUTCOMES_LEVEL &&
+                      (next != RESOURCE_ONLINE || report->code != REPORT_CODE_UNPROVED);
 
-    resource_enter_reported(c, r, next, report_text(report, text));
+    outcomes_note_report(c, r, report, text);
+    resource_enter_reported(c, r, next, keeps_code ? report->code : 0, text);
 }
 
 static void report_lock(struct cluster *c, struct resource_record *r, bool locked)

@@ -4,6 +4,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "groupmgr/state/outcome_store.h"
+
 /* A sweep visits all groups. Waiting for this many new records keeps its share of a command low. */
 enum { SWEEP_AFTER = 4096 };
 
@@ -87,6 +89,8 @@ void authorships_sweep(struct cluster *c)
         mark(g->group.operation.by);
         mark(g->group.next.by);
     }
+    for (const struct outcome_record *o = c->outcomes->by_id; o != NULL; o = o->by_id.next)
+        mark(o->outcome.by);
     for (struct authorship_record **link = &c->authorships, *r; (r = *link) != NULL;) {
         if (r->used) {
             r->used = false;

@@ -7,6 +7,7 @@
 #include "groupmgr/state/event.h"
 #include "groupmgr/state/fence_device.h"
 #include "groupmgr/state/network.h"
+#include "groupmgr/state/outcome_store.h"
 #include "groupmgr/state/record.h"
 #include "groupmgr/state/registry_store.h"
 #include "groupmgr/state/type_descriptions.h"
@@ -21,6 +22,7 @@ struct cluster *cluster_new(void)
     c->node_changes = 1; /* 0 means "never" in struct agenda_place. */
     commons_preset(OBJECT_CLUSTER, &c->settings);
     registry_init(c);
+    outcomes_init(c);
     timer_init(&c->forming, TIMER_FORMING, 0, c, &c->forming_until_ms);
     return c;
 }
@@ -36,6 +38,7 @@ void cluster_free(struct cluster *c)
     access_release(c);
     registry_release(c);
     networks_release(c);
+    outcomes_release(c);
     authorships_release(c);
     free(c->name);
     commons_release(OBJECT_CLUSTER, &c->settings);

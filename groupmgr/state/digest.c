@@ -7,6 +7,7 @@
 #include "groupmgr/state/event.h"
 #include "groupmgr/state/fields.h"
 #include "groupmgr/state/network.h"
+#include "groupmgr/state/outcome_store.h"
 #include "groupmgr/state/registry_store.h"
 #include "groupmgr/state/snapshot.h"
 
@@ -268,5 +269,6 @@ uint64_t cluster_digest(struct cluster *c)
     d = mix(d + c->events.total);
     d = mix(d + c->index);
     d += mix(c->leased_ms + mix(c->cold_start_index)); /* mix(0) is 0, as above. */
+    d += mix(outcomes_digest(c));
     return mix(d + c->now_ms + mix(c->turned_ms));
 }

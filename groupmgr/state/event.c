@@ -143,3 +143,9 @@ const struct event *cluster_change(const struct cluster *c, unsigned n)
     assert(n < c->events.latest_count);
     return latest(&c->events, n);
 }
+
+bool event_gives_way(const struct event *e)
+{
+    /* An operation that gives way has no code, and leaves its group Pending. */
+    return e->code == 0 && e->to == GROUP_PENDING && e->cause != CAUSE_OPERATION_ENDED;
+}

@@ -409,3 +409,10 @@ bool cause_is_lapse(enum cause cause)
     return (cause >= CAUSE_LAPSE_NO_CONNECTION && cause <= CAUSE_LAPSE_DAEMON_DEAD) ||
            cause == CAUSE_LAPSE_MONITOR_KILLED;
 }
+
+bool cause_ends_lives(enum cause cause)
+{
+    return cause == CAUSE_NODE_LEASE_EXPIRED || cause == CAUSE_NODE_STOPPED ||
+           cause == CAUSE_NODE_RESTARTED || cause == CAUSE_FENCED ||
+           cause == CAUSE_FENCING_CONFIRMED || cause == CAUSE_RECOVERED;
+}

@@ -220,6 +220,7 @@ struct cluster {
     struct session *sessions_by_client;
     unsigned session_count;
     struct event_log events;
+    struct outcome_store *outcomes; /* outcome_store.h */
 
     struct fence_device **fence_devices; /* In order of creation. */
     unsigned fence_device_count;

@@ -10,6 +10,7 @@
 #include "groupmgr/state/common_property.h"
 #include "groupmgr/state/fields.h"
 #include "groupmgr/state/node_types.h"
+#include "groupmgr/state/outcome_store.h"
 #include "groupmgr/state/type_descriptions.h"
 
 static void why_fields(const void *object, struct field_writer *w)
@@ -380,6 +381,7 @@ static void cluster_fields(const void *object, struct field_writer *w)
         resource_write(resource_record(g->group.resources[i]), w->s);
     if (field_array(w, "sessions", c->session_count))
         DL_FOREACH(c->sessions, session) session_write(session, w->s);
+    outcomes_write(c, w);
     field_uint(w, "events_total", c->events.total);
     if (field_array(w, "events", cluster_event_count(c)))
         for (unsigned i = 0; i < cluster_event_count(c); i++)

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "groupmgr/state/digest.h"
+#include "groupmgr/state/outcome_store.h"
 
 static bool due_before(const struct timer *a, const struct timer *b)
 {
@@ -147,8 +148,9 @@ struct timer *timer_first(const struct cluster *c)
 uint64_t cluster_next_deadline(const struct cluster *c)
 {
     const struct timer *first = timer_first(c);
+    uint64_t proof_ms = outcomes_next_deadline(c);
 
-    return first != NULL ? *first->at_ms : UINT64_MAX;
+    return first != NULL && *first->at_ms < proof_ms ? *first->at_ms : proof_ms;
 }
 
 const char *timers_fault(const struct timers *timers)

@@ -93,19 +93,10 @@ static const unsigned resource_next[] = {
 };
 #undef TO
 
-/* True for causes that end all that runs on a node. Their resources become Offline without having
- * been told to stop. */
-static bool ends_lives(enum cause cause)
-{
-    return cause == CAUSE_NODE_LEASE_EXPIRED || cause == CAUSE_NODE_STOPPED ||
-           cause == CAUSE_NODE_RESTARTED || cause == CAUSE_FENCED ||
-           cause == CAUSE_FENCING_CONFIRMED || cause == CAUSE_RECOVERED;
-}
-
 static bool resource_may_enter(const struct resource_record *r, enum resource_state next,
                                enum cause cause)
 {
-    if (next == RESOURCE_OFFLINE && ends_lives(cause))
+    if (next == RESOURCE_OFFLINE && cause_ends_lives(cause))
         return r->resource.state != RESOURCE_OFFLINE;
     if (next == RESOURCE_OFFLINE && cause == CAUSE_ENDED_ITSELF)
         return resource_runs(r);
@@ -236,9 +227,17 @@ void resource_enter(struct cluster *c, struct resource_record *r, enum resource_
 }
 
 void resource_enter_reported(struct cluster *c, struct resource_record *r, enum resource_state next,
-                             const char *text)
+                             uint32_t code, const char *text)
 {
-    resource_move(c, r, next, CAUSE_REPORTED, 0, text);
+    resource_move(c, r, next, CAUSE_REPORTED, code, text);
+}
+
+void resource_acknowledge(struct cluster *c, struct resource_record *r)
+{
+    if (!resource_has_lost_state(&r->resource))
+        return;
+    r->resource.status_code = 0;
+    resource_note(c, r, CAUSE_REQUESTED_ONLINE);
 }
 
 void resource_enter_failed(struct cluster *c, struct resource_record *r, enum cause cause,

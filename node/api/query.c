@@ -183,6 +183,12 @@ uint32_t answer_operations(const struct query *q, const struct view *v, struct s
 
 uint32_t answer_operation(const struct query *q, const struct view *v, struct sink *s)
 {
+    const struct outcome *outcome = q->ended ? cluster_outcome(v->cluster, q->id) : NULL;
+
+    if (outcome != NULL) {
+        view_outcome(v, outcome, s);
+        return 0;
+    }
     for (const struct group *g = cluster_next_group(v->cluster, NULL); g != NULL;
          g = cluster_next_group(v->cluster, g)) {
         const struct operation *op = g->next.id == q->id ? &g->next : &g->operation;

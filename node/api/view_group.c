@@ -34,7 +34,9 @@ static void write_operation(const struct view *v, const struct group *g, const s
     sink_kv_str(s, "source", view_node_name(v, op->source));
     sink_kv_str(s, "resource", r != NULL ? r->name : NULL);
     sink_kv_str(s, "cause", cause_name(op->cause));
-    sink_kv_str(s, "cause_text", view_group_cause(v, g, &why, NULL, &phrase));
+    sink_kv_str(s, "cause_text",
+                g != NULL ? view_group_cause(v, g, &why, NULL, &phrase)
+                          : cause_text(op->cause, view_node_name(v, op->source), &phrase));
     sink_kv_uint(s, "flags", op->flags);
     sink_kv_bool(s, "queued", op->queued);
     sink_kv_str(s, "wait", op->queued ? cause_name(op->wait) : NULL);
@@ -61,9 +63,9 @@ void view_operation(const struct view *v, const struct group *g, const struct op
 {
     sink_map(s, OPERATION_PAIRS + 4);
     sink_kv_bool(s, "ended", false);
-    sink_kv_str(s, "group", g->name);
-    sink_kv_str(s, "state", group_state_name(g->state));
-    sink_kv_str(s, "owner", view_node_name(v, g->owner));
+    sink_kv_str(s, "group", g != NULL ? g->name : "");
+    sink_kv_str(s, "state", g != NULL ? group_state_name(g->state) : "");
+    sink_kv_str(s, "owner", view_node_name(v, g != NULL ? g->owner : op->source));
     write_operation(v, g, op, s);
 }
 

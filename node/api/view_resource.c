@@ -6,6 +6,7 @@
 #include "node/api/secrets.h"
 #include "node/api/views_private.h"
 #include "node/executor.h"
+#include "node/readiness.h"
 #include "resources/types/types.h"
 
 #define COUNT(array) ((unsigned)(sizeof(array) / sizeof((array)[0])))
@@ -26,42 +27,6 @@ static void view_expression(const struct resource *r, struct sink *s)
     else
         s->ops->str(s, (const char *)text.data, text.len);
     bytes_release(&text);
-}
-
-/* Return whether `name` is one of `names`, which have blanks between them. */
-static bool is_among(const char *name, const char *names)
-{
-    for (size_t len; *names != '\0'; names += len + (names[len] == ' ')) {
-        len = strcspn(names, " ");
-        if (strlen(name) == len && strncasecmp(name, names, len) == 0)
-            return true;
-    }
-    return false;
-}
-
-/* Return whether a property is neither empty nor 0. A number may have been given as a text. */
-static bool is_on(const struct type *t, const struct property *p)
-{
-    const struct type_property *described = type_find_property(t, p->name);
-
-    if (p->type == PROPERTY_DWORD)
-        return p->dword != 0;
-    if (described != NULL && described->kind == TYPE_DWORD)
-        return p->text[strspn(p->text, "0xX")] != '\0';
-    return p->text_len > 0;
-}
-
-/* Return whether Online means that the resource does its work, and not only that it was started. */
-static bool tells_ready(const struct resource *r)
-{
-    const struct type *t = type_find(r->type);
-
-    if (t == NULL || t->ready_property == NULL)
-        return true;
-    for (unsigned i = 0; i < r->property_count; i++)
-        if (is_among(r->properties[i].name, t->ready_property) && is_on(t, &r->properties[i]))
-            return true;
-    return false;
 }
 
 bool view_resource_is_wanted(const struct resource *r)
@@ -134,7 +99,7 @@ static void view_policy(const struct view *v, const struct resource *r, struct s
     sink_kv_uint(s, "restart_at_ms", r->restart_at_ms);
     sink_kv_uint(s, "retry_at_ms", r->retry_at_ms);
     view_recovery(v, r, s);
-    sink_kv_bool(s, "tells_ready", tells_ready(r));
+    sink_kv_bool(s, "tells_ready", resource_tells_ready(r));
 }
 enum { POLICY_PAIRS = 14 };
 

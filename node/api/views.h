@@ -57,13 +57,19 @@ void view_group_brief(const struct view *v, const struct group *g, enum view_det
                       struct sink *s);
 /* Return whether a resource of `g` was lost with its node and is not known to have ended. */
 bool view_group_may_still_run(const struct view *v, const struct group *g);
-/* view_operation() writes the operation `op` of `g`; view_operations() writes the operations of all
- * groups. */
+/* view_operation() writes the operation `op` of `g` (NULL: of a drain); view_operations() writes
+ * the operations of all groups. */
 void view_operation(const struct view *v, const struct group *g, const struct operation *op,
                     struct sink *s);
 void view_operations(const struct view *v, struct sink *s);
-/* Write how operation `id` has ended; it must neither run nor wait. Returns false, and writes
- * nothing, if the kept events do not tell. */
+/* Write the outcome of a call, open or decided. */
+void view_outcome(const struct view *v, const struct outcome *o, struct sink *s);
+/* Write the pairs that say why an operation has ended as it has. */
+enum { VIEW_OUTCOME_REASON_PAIRS = 5 };
+void view_outcome_reason(const struct view *v, const struct outcome_fault *f, const char *message,
+                         struct sink *s);
+/* Write how operation `id`, which has no outcome, has ended; it must neither run nor wait. Returns
+ * false, and writes nothing, if the kept events do not tell. */
 bool view_ended_operation(const struct view *v, uint64_t id, struct sink *s);
 /* The resources of one group, or all (`g` NULL). */
 void view_resources(const struct view *v, const struct group *g, enum view_detail detail,

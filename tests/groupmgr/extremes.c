@@ -168,6 +168,41 @@ static void set_up(struct history *h, uint32_t level)
         act(h, "online %s", groups[i]);
 }
 
+static bool has_reason_to_wait(const struct cluster *c, const struct group *g)
+{
+    if (g == NULL)
+        return false;
+    for (unsigned i = 0; i < g->resource_count; i++) {
+        const struct resource *r = g->resources[i];
+
+        if (r->restart_at_ms != 0 || resource_will_start(r) ||
+            r->state == RESOURCE_ONLINE_PENDING || r->state == RESOURCE_OFFLINE_PENDING)
+            return true;
+    }
+    return g->operation.kind != OPERATION_NONE || g->ending_ms != 0 ||
+           node_awaits_fencing(c, cluster_node(c, g->owner));
+}
+
+/* A client would wait for ever for an outcome that is open while nothing is going to happen. */
+static void check_outcomes(const struct cluster *c, uint64_t seed)
+{
+    bool busy = false;
+
+    for (const struct group *g = NULL; (g = cluster_next_group(c, g)) != NULL;)
+        busy |= has_reason_to_wait(c, g);
+    for (uint64_t id = 1; id <= cluster_index(c); id++) {
+        const struct outcome *o = cluster_outcome(c, id);
+
+        if (o == NULL || o->result != OUTCOME_OPEN)
+            continue;
+        if (o->group != 0 ? !has_reason_to_wait(c, cluster_group(c, o->group))
+                          : !busy && cluster_node(c, o->source)->drain != DRAIN_IN_PROGRESS)
+            cr_assert_fail("seed %llu: the outcome of %s %s, command %llu, is open at %llu",
+                           (unsigned long long)seed, command_kind_name(o->call), o->name,
+                           (unsigned long long)id, (unsigned long long)cluster_index(c));
+    }
+}
+
 static void play(uint32_t level, uint64_t seed)
 {
     struct history h = {.dice.state = seed * 0x9E3779B97F4A7C15u + 1};
@@ -182,6 +217,7 @@ static void play(uint32_t level, uint64_t seed)
             world_step(&h.world);
         else
             act(&h, "%s", ANY(&h, actions));
+        check_outcomes(h.world.cluster, seed);
     }
     world_teardown(&h.world);
 }

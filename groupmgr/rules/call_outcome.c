@@ -1,0 +1,558 @@
+#include "groupmgr/rules/call_outcome.h"
+
+#include <stdlib.h>
+
+#include "groupmgr/rules/terminate_budget.h"
+#include "groupmgr/state/outcome_store.h"
+#include "groupmgr/state/predicates.h"
+#include "groupmgr/state/transition.h"
+
+/* Open outcomes of one group. Calls that change nothing could otherwise pile up while the group
+ * waits, for fencing say. */
+enum { OPEN_OF_GROUP_MAX = 16 };
+
+static bool asks_offline(const struct outcome *o)
+{
+    return outcome_operation_kind(o) == OPERATION_OFFLINE;
+}
+
+static bool asks_online(const struct outcome *o)
+{
+    return outcome_operation_kind(o) == OPERATION_ONLINE;
+}
+
+static bool is_drain(const struct outcome *o)
+{
+    return o->call == COMMAND_NODE_PAUSE;
+}
+
+/* Have `o` looked at before the command ends. */
+static void note(struct cluster *c, struct outcome_record *o)
+{
+    struct outcome_store *store = c->outcomes;
+
+    if (o->noted)
+        return;
+    o->noted = true;
+    o->next_noted = NULL;
+    if (store->noted == NULL)
+        store->noted = o;
+    else
+        store->noted_last->next_noted = o;
+    store->noted_last = o;
+}
+
+/* ----------------------------------------------------------------- faults */
+
+/* Keep a fault of `r` if it is graver than the one that `o` has. */
+static void fault_keep(struct outcome_record *o, enum fault_kind kind, const struct resource *r,
+                       uint32_t node, uint32_t code, const char *text)
+{
+    struct outcome_fault *f = &o->outcome.fault;
+
+    o->in_doubt = true;
+    if (kind <= f->kind)
+        return;
+    free(f->resource);
+    free(f->text);
+    *f = (struct outcome_fault){.kind = kind,
+                                .code = code != 0 ? code : ERROR_RESOURCE_FAILED,
+                                .node = node,
+                                .resource = xstrdup(r->name),
+                                .text = xstrdup(text)};
+}
+
+/* Return whether `o` is a drain that moves `g` or has moved it. */
+static bool drain_has_moved(const struct outcome *o, const struct group *g)
+{
+    return g->drained_from == o->source &&
+           (g->owner == o->source || g->placement.why.index >= o->id);
+}
+
+/* Return whether the resources of `g` stop because the call wants them to. */
+static bool stops_for_call(const struct outcome_record *o, const struct group *g)
+{
+    if (is_drain(&o->outcome))
+        return g->owner == o->outcome.source;
+    return o->phase == CALL_RUNS && !asks_online(&o->outcome) && !o->forced;
+}
+
+/* Walk the open outcomes to which a change of `g` matters: those of `g`, then the drain that has
+ * moved it. Start with NULL; NULL is the end. */
+static struct outcome_record *next_watching(const struct cluster *c, const struct group *g,
+                                            const struct outcome_record *after)
+{
+    bool drains = after != NULL && is_drain(&after->outcome);
+    struct outcome_record *o = after != NULL ? after->next_of_group : outcomes_of_group(c, g->id);
+
+    if (!drains && (o != NULL || g->drained_from == 0))
+        return o;
+    if (!drains)
+        o = outcomes_of_group(c, 0);
+    while (o != NULL && !drain_has_moved(&o->outcome, g))
+        o = o->next_of_group;
+    return o;
+}
+
+static void proof_begin(struct cluster *c, struct outcome_record *o)
+{
+    bool moves = outcome_operation_kind(&o->outcome) == OPERATION_MOVE;
+    uint64_t ms = moves ? OUTCOME_MOVE_PROOF_MS : OUTCOME_START_PROOF_MS;
+    uint64_t now_ms = cluster_call_ms(c);
+
+    o->proof_ms = now_ms < UINT64_MAX - ms ? now_ms + ms : UINT64_MAX;
+}
+
+static void note_start(struct cluster *c, struct outcome_record *o, const struct resource *r,
+                       uint32_t code, const char *text)
+{
+    if (code == REPORT_CODE_UNPROVED) {
+        if (!asks_offline(&o->outcome) &&
+            (o->outcome.resource == 0 || o->outcome.resource == r->id))
+            proof_begin(c, o);
+    } else if (code != 0) {
+        fault_keep(o, FAULT_STATE_LOST, r, r->group->owner, code, text);
+    }
+}
+
+void outcomes_note_report(struct cluster *c, const struct resource_record *r,
+                          const struct report *report, const char *text)
+{
+    const struct resource *res = &r->resource;
+
+    for (struct outcome_record *o = next_watching(c, res->group, NULL); o != NULL;
+         o = next_watching(c, res->group, o)) {
+        if (o->phase == CALL_WAITS)
+            continue;
+        note(c, o);
+        if (report->event == REPORT_ONLINE)
+            note_start(c, o, res, report->code, text);
+        else if (stops_for_call(o, res->group) && (report->code != 0 || res->terminate))
+            fault_keep(o, FAULT_STOP, res, res->group->owner, report->code,
+                       report->code != 0 ? text : "it was terminated");
+    }
+}
+
+/* ----------------------------------------------------------------- events */
+
+static void follow_resource(struct outcome_record *o, const struct resource *r,
+                            const struct event *e)
+{
+    if (o->phase == CALL_WAITS)
+        return;
+    if (e->cause == CAUSE_WAS_STOPPING && stops_for_call(o, r->group))
+        fault_keep(o, FAULT_STOP, r, e->node, e->code, e->text);
+    if (e->from == e->to || is_drain(&o->outcome))
+        return;
+    if (o->forced && r->id == o->outcome.resource && e->cause == CAUSE_REPORTED)
+        o->terminated |= e->to == RESOURCE_OFFLINE;
+    else if (e->to == RESOURCE_FAILED)
+        fault_keep(o, FAULT_FAILED, r, e->node, e->code, e->text);
+    else if (e->cause == CAUSE_STAYED_ONLINE && e->to == RESOURCE_ONLINE && e->code != 0)
+        fault_keep(o, FAULT_STAYED, r, e->node, e->code, e->text);
+    else if (e->cause == CAUSE_ENDED_ITSELF && !asks_offline(&o->outcome))
+        fault_keep(o, FAULT_ENDED, r, e->node, 0, e->text);
+    else if (cause_ends_lives(e->cause) && !o->lost) {
+        o->lost = true;
+        o->outcome.cause = e->cause;
+        o->outcome.owner = e->node;
+    }
+}
+
+static void follow_group(struct outcome_record *o, const struct event *e)
+{
+    if (e->operation != o->outcome.id || is_drain(&o->outcome))
+        return;
+    o->last.code = e->code;
+    o->last.node = e->node;
+    o->last.cause = e->cause;
+    o->last.gives_way = event_gives_way(e);
+}
+
+/* A drain is aborted if its node is lost while it still has groups. */
+static void follow_drained_node(struct outcome_record *o, const struct event *e)
+{
+    if (e->id != o->outcome.source || o->phase != CALL_RUNS)
+        return;
+    if (e->cause == CAUSE_DRAIN_COMPLETED || e->cause == CAUSE_DRAIN_FAILED) {
+        o->phase = CALL_SETTLES;
+        o->outcome.cause = e->cause;
+    } else if (cause_ends_lives(e->cause) || e->cause == CAUSE_RESUMED) {
+        o->lost = true;
+        o->outcome.cause = e->cause;
+    }
+}
+
+static void follow_event(struct cluster *c, const struct event *e)
+{
+    const struct resource *r = e->object == OBJECT_RESOURCE ? cluster_resource(c, e->id) : NULL;
+    const struct group *g = e->object == OBJECT_GROUP ? cluster_group(c, e->id) : NULL;
+    struct outcome_record *o;
+
+    if (r != NULL)
+        g = r->group;
+    if (g == NULL && (e->object == OBJECT_GROUP || e->object == OBJECT_NODE)) {
+        /* The group was deleted, or the event is one of a node. */
+        for (o = outcomes_of_group(c, e->object == OBJECT_GROUP ? e->id : 0); o != NULL;
+             o = o->next_of_group) {
+            note(c, o);
+            (is_drain(&o->outcome) ? follow_drained_node : follow_group)(o, e);
+        }
+    }
+    for (o = g != NULL ? next_watching(c, g, NULL) : NULL; o != NULL; o = next_watching(c, g, o)) {
+        note(c, o);
+        if (r != NULL)
+            follow_resource(o, r, e);
+        else
+            follow_group(o, e);
+    }
+}
+
+/* -------------------------------------------------------------- decisions */
+
+/* Give `o` its result. A fault that nothing mends comes before any other result, except that of a
+ * lost owner. */
+static void decide(struct cluster *c, struct outcome_record *record, enum outcome_result result,
+                   uint32_t code)
+{
+    struct outcome *o = &record->outcome;
+
+    if (o->fault.kind >= FAULT_STOP && !record->lost) {
+        result = OUTCOME_FAILED;
+        code = o->fault.code;
+    }
+    if (result == OUTCOME_DONE) {
+        free(o->fault.resource);
+        free(o->fault.text);
+        o->fault = (struct outcome_fault){0};
+    }
+    assert((code == 0) == (result == OUTCOME_DONE));
+    o->result = result;
+    o->code = code;
+    o->decided_ms = c->now_ms;
+    if (result != OUTCOME_DONE || o->ended_ms == 0)
+        o->ended_ms = c->now_ms;
+    record->proof_ms = 0;
+}
+
+static bool is_on_right_node(const struct outcome *o)
+{
+    return (o->target == 0 || o->owner == o->target) && o->owner != o->source;
+}
+
+/* Fail `o`, which has not reached what it asked for. */
+static void decide_failed(struct cluster *c, struct outcome_record *o)
+{
+    uint32_t code =
+        is_on_right_node(&o->outcome) ? ERROR_RESOURCE_FAILED : ERROR_HOST_NODE_NOT_AVAILABLE;
+
+    decide(c, o, OUTCOME_FAILED,
+           o->outcome.fault.kind != FAULT_NONE ? o->outcome.fault.code : code);
+}
+
+/* Decide `o` by what was seen so far, since its group goes on to something else. */
+static void decide_early(struct cluster *c, struct outcome_record *o)
+{
+    if (!o->in_doubt && is_on_right_node(&o->outcome))
+        decide(c, o, OUTCOME_DONE, 0);
+    else if (!o->in_doubt || o->outcome.fault.kind != FAULT_NONE)
+        decide_failed(c, o);
+    else
+        decide(c, o, OUTCOME_ABORTED, ERROR_OPERATION_ABORTED);
+}
+
+/* The call's operation has ended in this command. */
+static void follow_end(struct cluster *c, struct outcome_record *o)
+{
+    uint32_t code = o->last.code;
+
+    o->phase = CALL_SETTLES;
+    if (o->last.node != 0)
+        o->outcome.owner = o->last.node;
+    o->outcome.cause = o->last.cause != CAUSE_NONE ? o->last.cause : CAUSE_OPERATION_ENDED;
+    /* An operation that ends in this way has nothing Failed. Only a resource that has stopped by
+     * itself may be missing. */
+    o->in_doubt = o->last.gives_way || o->outcome.fault.kind == FAULT_ENDED;
+    o->lost = code != 0 && cause_ends_lives(o->last.cause);
+    /* A handler may report ERROR_OPERATION_ABORTED, too: that is a failure. */
+    if (o->lost || (code == ERROR_OPERATION_ABORTED && o->outcome.fault.kind == FAULT_NONE))
+        decide(c, o, OUTCOME_ABORTED, code);
+    else if (code == ERROR_CANCELLED)
+        decide(c, o, OUTCOME_CANCELLED, code);
+    else if (code != 0)
+        decide(c, o, OUTCOME_FAILED, code);
+}
+
+/* Return whether the cluster is about to start or stop something of `g`; only `only` counts, unless
+ * it is NULL. */
+static bool is_on_its_way(const struct group_record *g, const struct resource *only)
+{
+    if (!group_rests(g))
+        return true;
+    for (unsigned i = 0; i < g->group.resource_count; i++) {
+        const struct resource *r = g->group.resources[i];
+
+        if ((only == NULL || only == r) &&
+            (r->restart_at_ms != 0 || (resource_record(r)->plan & PLAN_START) != 0))
+            return true;
+    }
+    return false;
+}
+
+/* Find a resource of `g` that is shown as Offline only because its node was lost, and that may
+ * still run there; only `only` counts, unless it is NULL. */
+static const struct resource *find_unconfirmed(const struct group_record *g,
+                                               const struct resource *only)
+{
+    for (unsigned i = 0; i < g->group.resource_count && group_may_still_run(g); i++) {
+        const struct resource *r = g->group.resources[i];
+
+        if ((only == NULL || only == r) && r->state == RESOURCE_OFFLINE &&
+            r->why.cause == CAUSE_NODE_LEASE_EXPIRED)
+            return r;
+    }
+    return NULL;
+}
+
+static bool is_as_asked(const struct outcome *o, const struct group_record *g,
+                        const struct resource *r)
+{
+    const struct resource *faulty;
+
+    if (!is_on_right_node(o))
+        return false;
+    if (r != NULL)
+        return r->state == (asks_offline(o) ? RESOURCE_OFFLINE : RESOURCE_ONLINE);
+    if (o->call != COMMAND_GROUP_MOVE)
+        return g->group.state == (asks_offline(o) ? GROUP_OFFLINE : GROUP_ONLINE);
+    faulty = cluster_resource_by_name(g->cluster, o->fault.resource);
+    return g->group.state != GROUP_FAILED && (faulty == NULL || faulty->state == RESOURCE_ONLINE);
+}
+
+/* Look at a call whose operation has ended. */
+static void look_settling(struct cluster *c, struct outcome_record *o, const struct group_record *g)
+{
+    const struct operation *other = &g->group.operation;
+    const struct resource *r = cluster_resource(c, o->outcome.resource);
+    bool recovers = operation_runs(other) && other->cause == CAUSE_FAILOVER;
+
+    if (o->outcome.resource != 0 && (r == NULL || r->group != &g->group)) {
+        decide_early(c, o);
+        return;
+    }
+    if (o->forced && r != NULL) { /* Another operation may go on beside a termination. */
+        if (r->terminate && !o->terminated)
+            return;
+    } else if (other->kind != OPERATION_NONE && !recovers) {
+        decide_early(c, o);
+        return;
+    } else if (is_on_its_way(g, r)) {
+        o->outcome.ended_ms = 0;
+        return;
+    }
+    o->outcome.owner = g->group.owner;
+    if (asks_offline(&o->outcome) && find_unconfirmed(g, r) != NULL)
+        return;
+    o->in_doubt = !o->terminated && !is_as_asked(&o->outcome, g, r);
+    if (o->outcome.ended_ms == 0)
+        o->outcome.ended_ms = c->now_ms;
+    /* A service on the wrong node is proved, too: the failure will say that it runs there. */
+    if (o->proof_ms != 0 &&
+        (r != NULL ? r->state != RESOURCE_FAILED : g->group.state != GROUP_FAILED))
+        return;
+    if (o->in_doubt)
+        decide_failed(c, o);
+    else
+        decide(c, o, OUTCOME_DONE, 0);
+}
+
+static void look_at_call(struct cluster *c, struct outcome_record *o)
+{
+    const struct group_record *g = find_group(c, o->outcome.group);
+    const struct operation *op = NULL;
+
+    if (g != NULL) {
+        o->outcome.state = g->group.state;
+        op = g->group.next.id == o->outcome.id ? &g->group.next : &g->group.operation;
+    }
+    if (o->phase != CALL_SETTLES && op != NULL && op->id == o->outcome.id) {
+        o->phase = op->queued ? CALL_WAITS : CALL_RUNS;
+        return;
+    }
+    if (o->phase != CALL_SETTLES)
+        follow_end(c, o);
+    if (o->outcome.result != OUTCOME_OPEN)
+        return;
+    if (o->lost)
+        decide(c, o, OUTCOME_ABORTED, ERROR_OPERATION_ABORTED);
+    else if (g == NULL)
+        decide_early(c, o);
+    else
+        look_settling(c, o, g);
+}
+
+/* A drain is done when its node is empty and the groups have come to rest. A group that fails on
+ * its new node does not fail the drain: the node is empty all the same. */
+static void look_at_drain(struct cluster *c, struct outcome_record *o)
+{
+    const struct node_record *n = find_node(c, o->outcome.source);
+
+    if (o->lost || (n == NULL && o->phase == CALL_RUNS)) {
+        o->lost = o->outcome.cause != CAUSE_RESUMED;
+        decide(c, o, o->lost ? OUTCOME_ABORTED : OUTCOME_CANCELLED,
+               o->lost ? ERROR_OPERATION_ABORTED : ERROR_CANCELLED);
+        return;
+    }
+    if (o->phase == CALL_RUNS)
+        return;
+    if (o->outcome.cause == CAUSE_DRAIN_FAILED) {
+        decide(c, o, OUTCOME_FAILED, ERROR_OPERATION_ABORTED);
+        return;
+    }
+    /* The groups that were created last tend to arrive last. */
+    for (unsigned i = n != NULL ? n->drained.count : 0; i-- > 0;) {
+        const struct group_record *g = n->drained.groups[i];
+
+        if (drain_has_moved(&o->outcome, &g->group) && is_on_its_way(g, NULL)) {
+            o->outcome.ended_ms = 0;
+            return;
+        }
+    }
+    if (o->outcome.ended_ms == 0)
+        o->outcome.ended_ms = c->now_ms;
+    if (o->proof_ms == 0)
+        decide(c, o, OUTCOME_DONE, 0);
+}
+
+/* Note the outcomes that may be decided without an event of their own group: those whose proof has
+ * ended, and with `all`, every one whose operation has ended. */
+static void note_settling(struct cluster *c, bool all)
+{
+    uint64_t now_ms = cluster_call_ms(c);
+    struct outcome_record *o;
+
+    DL_FOREACH(c->outcomes->open, o)
+    {
+        bool proved = o->proof_ms != 0 && o->proof_ms <= now_ms;
+
+        if (proved)
+            o->proof_ms = 0;
+        if (proved || (all && o->phase == CALL_SETTLES))
+            note(c, o);
+    }
+}
+
+void outcomes_follow(struct cluster *c, unsigned first)
+{
+    struct outcome_store *store = c->outcomes;
+    bool all = false, proofs = store->proof_ms != 0 && store->proof_ms <= cluster_call_ms(c);
+
+    for (unsigned i = first; store->open != NULL && i < cluster_change_count(c); i++) {
+        const struct event *e = cluster_change(c, i);
+
+        follow_event(c, e);
+        all |= e->object == OBJECT_NODE || e->object == OBJECT_CLUSTER ||
+               e->command == COMMAND_RESOURCE_DELETE || e->command == COMMAND_RESOURCE_MOVE;
+    }
+    if (all || proofs)
+        note_settling(c, all);
+    while (store->noted != NULL) {
+        struct outcome_record *o = store->noted;
+
+        store->noted = o->next_noted;
+        proofs |= o->proof_ms != 0 || store->proof_ms != 0;
+        if (o->outcome.result == OUTCOME_OPEN)
+            (is_drain(&o->outcome) ? look_at_drain : look_at_call)(c, o);
+        o->noted = o->lost = o->terminated = false;
+        memset(&o->last, 0, sizeof o->last);
+        outcome_update(c, o);
+    }
+    if (proofs)
+        outcomes_renew_proof(c);
+}
+
+/* ------------------------------------------------------------------ calls */
+
+/* Abort the oldest outcome of the group whose operation has ended, if too many are open. */
+static void make_room(struct cluster *c, uint64_t group)
+{
+    struct outcome_record *oldest = NULL;
+    unsigned count = 0;
+
+    for (struct outcome_record *o = outcomes_of_group(c, group); o != NULL; o = o->next_of_group) {
+        count++;
+        if (oldest == NULL && o->phase == CALL_SETTLES)
+            oldest = o;
+    }
+    if (count < (group != 0 ? OPEN_OF_GROUP_MAX : 2 * NODES_MAX) || oldest == NULL)
+        return;
+    decide(c, oldest, OUTCOME_ABORTED, ERROR_OPERATION_ABORTED);
+    note(c, oldest);
+}
+
+static struct outcome_record *open_record(struct cluster *c, const struct command *cmd,
+                                          struct outcome *call, const char *name)
+{
+    struct outcome_record *o;
+
+    make_room(c, call->group);
+    call->id = c->index;
+    call->call = cmd->kind;
+    call->name = xstrdup(name);
+    call->since_ms = c->now_ms;
+    call->by = c->by;
+    o = outcome_insert(c, call);
+    o->phase = CALL_RUNS;
+    note(c, o);
+    return o;
+}
+
+static void open_for_group(struct cluster *c, const struct command *cmd, const struct group *g,
+                           const struct resource *r)
+{
+    const struct operation *op = g->next.id == c->index ? &g->next : &g->operation;
+    struct outcome call = {.group = g->id, .resource = r != NULL ? r->id : 0, .owner = g->owner};
+    bool places = cmd->kind == COMMAND_GROUP_ONLINE || cmd->kind == COMMAND_GROUP_MOVE;
+    const struct resource *unconfirmed = find_unconfirmed(group_record(g), r);
+    struct outcome_record *o;
+
+    if (places && cmd->operate.target != NULL)
+        call.target = find_node_by_name(c, cmd->operate.target)->node.id;
+    else if (cmd->kind == COMMAND_GROUP_MOVE && op->id == c->index)
+        call.source = op->source;
+    o = open_record(c, cmd, &call, g->name);
+    o->forced = cmd->kind == COMMAND_RESOURCE_OFFLINE &&
+                (cmd->operate.flags & RESOURCE_OFFLINE_FORCE_WITH_TERMINATION) != 0;
+    if (asks_offline(&call) && cmd->operate.instructions.len > 0 && unconfirmed != NULL)
+        fault_keep(o, FAULT_STOP, unconfirmed, g->owner, ERROR_HOST_NODE_NOT_AVAILABLE,
+                   "its node was lost, so the instruction could not reach it");
+}
+
+void outcome_open(struct cluster *c, const struct command *cmd, uint32_t code)
+{
+    const struct resource *r;
+    const struct node *n;
+
+    if (code != 0 && code != ERROR_IO_PENDING && code != ERROR_CLUSTER_GROUP_QUEUED)
+        return;
+    switch (cmd->kind) {
+    case COMMAND_GROUP_ONLINE:
+    case COMMAND_GROUP_OFFLINE:
+    case COMMAND_GROUP_MOVE:
+        open_for_group(c, cmd, cluster_group_by_name(c, cmd->name), NULL);
+        break;
+    case COMMAND_RESOURCE_ONLINE:
+    case COMMAND_RESOURCE_OFFLINE:
+    case COMMAND_RESOURCE_RESTART:
+        r = cluster_resource_by_name(c, cmd->name);
+        open_for_group(c, cmd, r->group, r);
+        break;
+    case COMMAND_NODE_PAUSE:
+        n = cluster_node_by_name(c, cmd->name);
+        if (cmd->pause.drain)
+            open_record(c, cmd, &(struct outcome){.source = n->id, .owner = n->id}, n->name);
+        break;
+    default:
+        break;
+    }
+}
