@@ -52,8 +52,6 @@ unsigned retry_left_ms(const struct retry *t)
 
 static void forget(struct retry *t)
 {
-    if (t->prev != NULL)
-        DL_DELETE(t->call->request.api->retries, t);
     held_free(t->call);
     free(t);
 }
@@ -89,6 +87,7 @@ static void begin_turn(struct api *a)
             relay_read(a->config.relay, retry_left_ms(t), on_caught_up, t);
             return;
         }
+        LL_DELETE(a->retries, t);
         forget(t);
     }
 }
@@ -101,7 +100,7 @@ void retry_after_refusal(struct retry *t)
     if (t->refusals++ == 0) {
         /* The cluster keeps the sessions of the tries only so long: groupmgr/state/session.h. */
         t->deadline_ms = t->deadline_ms < latest_ms ? t->deadline_ms : latest_ms;
-        DL_APPEND(a->retries, t);
+        LL_APPEND(a->retries, t);
     }
     if (a->retries == t)
         begin_turn(a);
@@ -112,8 +111,10 @@ void retry_free(struct retry *t)
     if (t == NULL)
         return;
     struct api *a = t->call->request.api;
-    bool had_turn = a->retries == t;
+    bool had_turn = a->retries == t; /* The others in the list are not answered. */
 
+    if (had_turn)
+        LL_DELETE(a->retries, t);
     forget(t);
     if (had_turn)
         begin_turn(a);

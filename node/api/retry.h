@@ -24,7 +24,7 @@ struct retry {
     const struct type_found *found; /* In the arena of `call`; NULL: there was no search. */
     unsigned refusals;              /* Of the tries so far. */
     uint64_t deadline_ms;           /* By clock_boot_ms(). */
-    struct retry *next, *prev;      /* In api->retries, from the first refusal on. */
+    struct retry *next;             /* In api->retries, from the first refusal on. */
 };
 
 /* Keep a copy of the call. `found` may be NULL. */
