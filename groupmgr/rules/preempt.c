@@ -186,6 +186,9 @@ static bool preempt(struct cluster *c, struct group_record *g, unsigned promises
     struct sacrifice best;
     bool promises;
 
+    /* Nobody can take the promised room while its victims stop. */
+    if (g->promised_on != NULL && g->promised_on->giving_way > 0)
+        return true;
     victims_renew(c);
     if (c->effort.cut_off || preempts_below(c, g) <= victims_lowest_priority(c) ||
         (g->promised_on == NULL && c->promised.count >= promises_max))

@@ -102,6 +102,19 @@ static const struct node_record *first_of(const struct survey *v, uint64_t nodes
     return v->by_slot[__builtin_ctzll(nodes)];
 }
 
+static const struct need *sleeper_needs(const struct sleeper *s)
+{
+    return s->need_count <= sizeof s->few_needs / sizeof s->few_needs[0] ? s->few_needs
+                                                                         : s->group->needs;
+}
+
+static bool sleeper_meets_rival(const struct sleeper *s, const struct node_record *n)
+{
+    if (s->class != NULL)
+        return s->class->counts[n->slot] > 0;
+    return class_list_others(&s->group->apart, s->group, n) > 0;
+}
+
 /* Get an amount of `quantity` that no changed node has more room for. */
 static uint64_t survey_room(struct survey *v, struct quantity *quantity)
 {
@@ -123,13 +136,14 @@ static uint64_t survey_room(struct survey *v, struct quantity *quantity)
 /* Get those of the changed `nodes` on which the sleeper's needs fit. */
 static uint64_t nodes_with_room(struct survey *v, const struct sleeper *s, uint64_t nodes)
 {
+    const struct need *needs = sleeper_needs(s);
     uint64_t fit = 0;
 
     for (unsigned i = 0; i < s->need_count; i++)
-        if (s->needs[i].amount > survey_room(v, s->needs[i].quantity))
+        if (needs[i].amount > survey_room(v, needs[i].quantity))
             return 0;
     for (; nodes != 0; nodes &= nodes - 1)
-        if (needs_fit(s->needs, s->need_count, first_of(v, nodes)))
+        if (needs_fit(needs, s->need_count, first_of(v, nodes)))
             fit |= node_bit(first_of(v, nodes));
     return fit;
 }
@@ -145,7 +159,7 @@ static void sleeper_update(struct survey *v, struct sleeper *s)
         recount |= v->changed_by_class[__builtin_ctzll(bits)] & changed;
     s->apart &= ~recount;
     for (; recount != 0; recount &= recount - 1)
-        if (class_list_others(&s->group->apart, s->group, first_of(v, recount)) > 0)
+        if (sleeper_meets_rival(s, first_of(v, recount)))
             s->apart |= node_bit(first_of(v, recount));
 }
 
@@ -166,7 +180,7 @@ static bool room_comes(const struct survey *v, const struct sleeper *s, uint64_t
                        uint32_t priority)
 {
     for (; nodes != 0; nodes &= nodes - 1)
-        if (preemption_suffices(s->needs, s->need_count, first_of(v, nodes), priority))
+        if (preemption_suffices(sleeper_needs(s), s->need_count, first_of(v, nodes), priority))
             return true;
     return false;
 }
@@ -226,8 +240,10 @@ static bool sleeper_make(struct cluster *c, struct survey *v, struct group_recor
         (g->share.at != NULL && (s->able & node_bit(g->share.at)) != 0) ||
         (op->target != 0 && op->kind != OPERATION_MOVE))
         return false;
-    s->needs = g->needs;
     s->need_count = g->need_count;
+    for (unsigned i = 0; sleeper_needs(s) == s->few_needs && i < g->need_count; i++)
+        s->few_needs[i] = g->needs[i];
+    s->class = g->apart.count == 1 ? g->apart.items[0] : NULL;
     s->ignores_affinity = operation_ignores_affinity(op);
     s->classes = c->settings.enforced_anti_affinity != 0 ? class_bits(&g->apart) : 0;
     if (op->wait == CAUSE_WAITS_FOR_CAPACITY && op->kind != OPERATION_MOVE) {
@@ -252,44 +268,58 @@ struct sleeper_walk sleepers_walk(struct cluster *c)
                 queue_note_group(q->sleepers[i].group);
     }
     w.changes = q->changes;
+    if (w.changes.nodes != 0)
+        w.seen_at = q->partly_seen ? sleepers_place(q, &q->seen_from) : q->sleeper_count;
     q->changes = (struct room_changes){0};
     return w;
+}
+
+/* Check the sleepers before the position `end`, and stop after one that has to wake. */
+static struct group_record *sleepers_check(struct cluster *c, struct sleeper_walk *w, unsigned end)
+{
+    struct queue *q = &c->queue;
+    struct survey v;
+
+    survey_take(c, &v);
+    survey_add(&v, &w->changes);
+    survey_add(&v, &q->changes);
+    while (w->at < end) {
+        struct sleeper *s = &q->sleepers[w->at++];
+
+        if (s->group == NULL)
+            continue;
+        q->checks++;
+        enum prospect was = sleeper_prospect(s);
+        sleeper_update(&v, s);
+        if (sleeper_prospect(s) != was || sleeper_may_preempt(&v, s))
+            return s->group;
+    }
+    return NULL;
 }
 
 struct group_record *sleepers_next(struct cluster *c, struct sleeper_walk *w,
                                    const struct queue_rank *until)
 {
-    enum { AHEAD = 16 };
     struct queue *q = &c->queue;
-    unsigned end = until != NULL ? sleepers_place(q, until) : q->sleeper_count;
-    struct survey v;
+    unsigned end = until != NULL ? sleepers_place(q, until) : q->sleeper_count, unseen_end = end;
+    struct group_record *g = NULL;
 
     victims_renew(c);
-    if ((w->changes.nodes | q->changes.nodes) == 0 || q->asleep == 0 || w->at == end) {
+    if (q->changes.nodes == 0) {
+        unseen_end = w->seen_at < end ? w->seen_at : end;
+    } else if (!q->partly_seen && w->at < q->sleeper_count) {
+        /* The rest of this walk sees the changes that were made during it. They stay noted for the
+         * sleepers that it has passed, which are few, since room goes to the first that fit. */
+        q->partly_seen = true;
+        q->seen_from = q->sleepers[w->at].rank;
+    }
+    if (w->at < unseen_end && q->asleep > 0)
+        g = sleepers_check(c, w, unseen_end);
+    if (g != NULL)
+        queue_note_group(g);
+    else
         w->at = end;
-        return NULL;
-    }
-    survey_take(c, &v);
-    survey_add(&v, &w->changes);
-    /* Changes during the walk stay noted: the sleepers that it has passed have not seen them. */
-    survey_add(&v, &q->changes);
-    while (w->at < end) {
-        struct sleeper *s = &q->sleepers[w->at++];
-        struct group_record *g = s->group;
-
-        if (g == NULL)
-            continue;
-        if (w->at + AHEAD < end)
-            __builtin_prefetch(s[AHEAD].needs);
-        q->checks++;
-        enum prospect was = sleeper_prospect(s);
-        sleeper_update(&v, s);
-        if (sleeper_prospect(s) != was || sleeper_may_preempt(&v, s)) {
-            queue_note_group(g);
-            return g;
-        }
-    }
-    return NULL;
+    return g;
 }
 
 void queue_sleep(struct cluster *c)

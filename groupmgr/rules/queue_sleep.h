@@ -20,6 +20,7 @@
 struct sleeper_walk {
     unsigned at;
     struct room_changes changes; /* From before the walk. */
+    unsigned seen_at;            /* The sleepers from here on have seen `changes` already. */
 };
 
 /* Begin a walk; this may wake all groups. The caller must take the walk to its end. */

@@ -11,12 +11,11 @@
 #include <stdint.h>
 
 #include "groupmgr/names.h"
+#include "groupmgr/state/account.h"
 
 struct cluster;
 struct node_record;
 struct group_record;
-struct class_list;
-struct need;
 
 /* Sets of nodes are masks with a bit for each slot: node_bit(). */
 _Static_assert(NODES_MAX <= 64, "a set of nodes is a uint64_t");
@@ -44,7 +43,8 @@ struct waiter {
 struct sleeper {
     struct group_record *group; /* NULL: the group has woken; only `rank` is valid. */
     struct queue_rank rank;
-    const struct need *needs; /* Borrowed from the group. */
+    struct need few_needs[2];           /* A copy of its needs, unless it has more. */
+    const struct affinity_class *class; /* Its anti-affinity class, if it has just one. */
     unsigned need_count;
     bool ignores_affinity;
     uint32_t preempts_below; /* Its victims must have a lower priority; 0: it does not preempt. */
@@ -83,6 +83,10 @@ struct queue {
     unsigned asleep;         /* Sleepers that have a group. */
     uint32_t preempts_below; /* No sleeper has a higher value. */
     struct room_changes changes;
+    /* Set by a walk, and cleared by each further change: the sleepers from `seen_from` on have seen
+     * all of `changes`. */
+    bool partly_seen;
+    struct queue_rank seen_from;
     struct queue_premises premises; /* Under which all sleepers fell asleep. */
     /* To measure the cost: tries of groups, and checks of sleepers, so far. */
     uint64_t tries, checks;
