@@ -1,6 +1,7 @@
 #include "groupmgr/rules/drain.h"
 
 #include <stdlib.h>
+#include <string.h>
 
 #include "groupmgr/rules/auto_start.h"
 #include "groupmgr/rules/failback.h"
@@ -193,22 +194,13 @@ static struct node_record *drain_host(struct cluster *c, const struct node_recor
     return placement_choose(c, g, &q, ret);
 }
 
-/* Return whether the group is stuck: no node can take it until a node or the group itself changes.
- * Asking again before such a change is useless. */
-static bool is_stuck(const struct decision *d)
-{
-    for (unsigned i = 0; i < d->candidate_count; i++)
-        if (!placement_rule_lasts(d->candidates[i].rule))
-            return false;
-    return true;
-}
-
 /* Move `g` away, unless `moves_max` moves are under way already. Returns false if something other
  * than that limit keeps `g` from moving now. */
 static bool drain_move_group(struct cluster *c, struct node_record *n, struct group_record *g,
                              unsigned *moves, unsigned moves_max)
 {
     bool remain = drain_lets_remain(n);
+    struct question elsewhere = {.not_this = n};
     struct decision d;
 
     assert(g->owner == n);
@@ -220,10 +212,13 @@ static bool drain_move_group(struct cluster *c, struct node_record *n, struct gr
         return true;
     if (g->agenda.stuck_at == c->node_changes)
         return false;
-    if (drain_host(c, n, g, &d) == NULL) {
-        g->agenda.stuck_at = is_stuck(&d) ? c->node_changes : 0;
+    c->placement_steps += c->node_count;
+    if (!placement_exists(c, g, &elsewhere)) {
+        /* If room is not the reason, asking again is useless until a node or the group changes. */
+        g->agenda.stuck_at = placement_able_nodes(c, g, &elsewhere) == 0 ? c->node_changes : 0;
         return false;
     }
+    drain_host(c, n, g, &d);
     group_drained_from(c, g, n->node.id);
     *moves += group_relocate(c, g, &d, drain_cause(n));
     if (remain && operation_runs(&g->group.operation) && g->group.operation.kind == OPERATION_MOVE)
@@ -267,13 +262,34 @@ static void drain_conclude(struct cluster *c, struct node_record *n, unsigned mo
         drain_fail(c, n);
 }
 
+static struct drain_premises drain_premises(const struct cluster *c, const struct node_record *n)
+{
+    return (struct drain_premises){.nodes = c->node_changes,
+                                   .room = c->queue.room_notes,
+                                   .groups = n->agenda.group_notes,
+                                   .group_count = n->group_count,
+                                   .enforced_anti_affinity = c->settings.enforced_anti_affinity};
+}
+
+/* A failed drain is woken whenever any group comes to rest. Return whether it would only fail
+ * again. During an online call more groups need room (group_will_run()), so a failure then says
+ * nothing about other commands. */
+static bool drain_retry_is_vain(const struct cluster *c, const struct node_record *n)
+{
+    struct drain_premises now = drain_premises(c, n);
+
+    return n->node.drain == DRAIN_FAILED &&
+           memcmp(&now, &n->agenda.failed_under, sizeof now) == 0 &&
+           (!n->agenda.failed_for_online || command_brings_online(c));
+}
+
 void drain_run(struct cluster *c, struct node_record *n)
 {
     unsigned before = n->group_count, moves, moves_max = drain_moves_max(c, n), stuck;
     struct agenda_walk walk;
     struct group_record *g;
 
-    if (n->node.drain != DRAIN_IN_PROGRESS && !drain_may_retry(n))
+    if ((n->node.drain != DRAIN_IN_PROGRESS && !drain_may_retry(n)) || drain_retry_is_vain(c, n))
         return;
     agenda_renew(c);
     moves = n->agenda.moves_away;
@@ -289,6 +305,10 @@ void drain_run(struct cluster *c, struct node_record *n)
     }
     if (n->node.drain == DRAIN_FAILED && stuck < before)
         drain_enter(c, n, DRAIN_IN_PROGRESS, CAUSE_DRAIN);
+    if (n->node.drain == DRAIN_FAILED && stuck > 0) {
+        n->agenda.failed_under = drain_premises(c, n);
+        n->agenda.failed_for_online = command_brings_online(c);
+    }
     drain_conclude(c, n, moves, stuck);
 }
 

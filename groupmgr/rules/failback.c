@@ -112,7 +112,7 @@ static bool failback_group(struct cluster *c, struct node_record *n, struct grou
 
     if (g->group.drained_from == n->node.id)
         q.why = &n->node.why; /* The node was resumed. */
-    if (!group_rests(g) || group_is_locked(g) || !group_may_own(g, n))
+    if (!group_rests(g) || group_is_locked(g) || !placement_exists(c, g, &q))
         return false;
     return placement_choose(c, g, &q, &d) != NULL && group_relocate(c, g, &d, CAUSE_FAILBACK);
 }

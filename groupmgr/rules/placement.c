@@ -51,26 +51,6 @@ static enum placement_rule state_rule(const struct node_record *n)
     return n->node.log != LOG_CURRENT ? PLACEMENT_LOG_BEHIND : PLACEMENT_CHOSEN;
 }
 
-bool placement_rule_lasts(enum placement_rule rule)
-{
-    switch (rule) {
-    case PLACEMENT_WITNESS:
-    case PLACEMENT_DOWN:
-    case PLACEMENT_PAUSED:
-    case PLACEMENT_LEAVING:
-    case PLACEMENT_QUARANTINED:
-    case PLACEMENT_BEING_FENCED:
-    case PLACEMENT_LOG_BEHIND:
-    case PLACEMENT_NOT_POSSIBLE_OWNER:
-    case PLACEMENT_REFUSED_BY_HANDLER:
-    case PLACEMENT_TYPE_MISSING:
-    case PLACEMENT_LEFT_BEHIND:
-        return true;
-    default:
-        return false;
-    }
-}
-
 /* Get the position of the first resource whose handler refused to start it on `n`; resource_count
  * if there is none. */
 static unsigned resource_refused(const struct group *g, const struct node_record *n)

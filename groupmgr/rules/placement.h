@@ -16,8 +16,6 @@ uint32_t node_host_code(const struct node_record *n);
 /* Get the text that follows the node's name in a refusal: a remark that the node is a witness, or
  * "". */
 const char *node_host_remark(const struct cluster *c, const struct node_record *n);
-/* True if `rule` depends only on the node and on the group itself, and not on other groups. */
-bool placement_rule_lasts(enum placement_rule rule);
 /* Choose the best node for `g`, NULL if there is none. `ret` gets the decision: that node, and for
  * each other one the reason why it was not taken. This changes nothing, so the caller can still
  * refuse its command. A caller that acts on the decision passes it to placement_plan() or

@@ -17,7 +17,7 @@
 /* Limits on the groups that have a promise at once. They all start in the command that reports
  * their last victim's end, which is why the queue takes small portions. The groups of a lost node
  * are more urgent. */
-enum { PROMISES_MAX = 256, QUEUED_PROMISES_MAX = 8 };
+enum { PROMISES_MAX = 256, QUEUED_PROMISES_MAX = 4 };
 
 /* Take groups of lower priority offline so that `g` can go to some node; false if that would not
  * help, or not now. The groups taken offline wait for room in the queue. */

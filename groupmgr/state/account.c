@@ -21,14 +21,18 @@ bool group_is_wanted(const struct group_record *g)
     return false;
 }
 
+bool command_brings_online(const struct cluster *c)
+{
+    return c->command == COMMAND_GROUP_ONLINE || c->command == COMMAND_RESOURCE_ONLINE;
+}
+
 /* Commands that bring a group online choose a node before they record that the group is wanted. So
  * during such a command the answer is true for every group. This does not affect the other groups.
  * A group that is neither wanted nor running was placed as soon as a node could take it, regardless
  * of room. These commands give such a group no reason to move. */
 bool group_will_run(const struct cluster *c, const struct group_record *g)
 {
-    return c->command == COMMAND_GROUP_ONLINE || c->command == COMMAND_RESOURCE_ONLINE ||
-           group_is_wanted(g) || group_runs(g);
+    return command_brings_online(c) || group_is_wanted(g) || group_runs(g);
 }
 
 /* Return whether the group keeps its place on its owner: a resource of it runs, or will start

@@ -72,6 +72,8 @@ struct share {
 
 /* Return whether the group, or a resource of it, is wanted online. */
 bool group_is_wanted(const struct group_record *g);
+/* Return whether the present command brings a group or a resource online. */
+bool command_brings_online(const struct cluster *c);
 /* Return whether the group runs, is wanted online, or is brought online by the present command.
  * Such a group takes up room on the node that it goes to. */
 bool group_will_run(const struct cluster *c, const struct group_record *g);

@@ -148,6 +148,8 @@ static void place_set(struct group_record *g, const struct agenda_place *next)
 
 void agenda_note_group(struct cluster *c, struct group_record *g)
 {
+    if (g->owner != NULL)
+        g->owner->agenda.group_notes++;
     if (g->agenda.noted)
         return;
     g->agenda.noted = true;

@@ -30,12 +30,22 @@ enum agenda_kind {
     AGENDA_KINDS,
 };
 
+/* All that decides whether a failed drain can move a group. The first three count changes. */
+struct drain_premises {
+    uint64_t nodes, room, groups;
+    unsigned group_count;
+    uint32_t enforced_anti_affinity;
+};
+
 /* Part of each node. */
 struct agenda {
     struct group_list lists[AGENDA_KINDS];
     unsigned returned;   /* Groups that the node owns and that its drain does not try again. */
     unsigned moves_away; /* Moves under way by its drain, on this node or at their targets. */
     unsigned moves_back; /* Failbacks to the node under way. */
+    uint64_t group_notes;               /* Changes of the groups that the node owns, so far. */
+    struct drain_premises failed_under; /* When its failed drain was last tried in vain. */
+    bool failed_for_online;             /* That was during a call that brings something online. */
 };
 
 /* Part of each group: its place in the lists, as the last renewal set it. */

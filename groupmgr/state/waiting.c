@@ -185,6 +185,7 @@ void queue_note_room(struct cluster *c, const struct node_record *n)
 {
     c->queue.changes.nodes |= node_bit(n);
     c->queue.partly_seen = false;
+    c->queue.room_notes++;
 }
 
 uint64_t class_bits(const struct class_list *list)

@@ -82,6 +82,7 @@ struct queue {
     unsigned sleeper_count, sleeper_size;
     unsigned asleep;         /* Sleepers that have a group. */
     uint32_t preempts_below; /* No sleeper has a higher value. */
+    uint64_t room_notes;     /* Calls of queue_note_room() so far. */
     struct room_changes changes;
     /* Set by a walk, and cleared by each further change: the sleepers from `seen_from` on have seen
      * all of `changes`. */

@@ -108,6 +108,24 @@ Test(long_queue, groups_that_wait_for_the_same_victim_are_not_tried)
     world_teardown(&w);
 }
 
+Test(long_queue, a_failed_drain_is_tried_again_only_after_a_change)
+{
+    struct world w;
+
+    setup_queue(&w, LEVEL_MAX, 1000);
+    world_do(&w, "pause A drain flags %u", NODE_PAUSE_RETRY_DRAIN_ON_FAILURE);
+    cr_assert_eq(world_node(&w, "A")->drain, DRAIN_FAILED);
+    check_text(world_owner(&w, "run1"), "B");
+    cost_of_call(&w, COMMAND_GROUP_ONLINE, "run1");
+    uint64_t before = w.cluster->placement_steps;
+    cost_of_call(&w, COMMAND_GROUP_ONLINE, "run1");
+    cr_assert_eq(w.cluster->placement_steps, before);
+    world_do(&w, "configure B Capacities slots=%u", 2 * MANY);
+    world_run(&w);
+    cr_assert_eq(world_node(&w, "A")->drain, DRAIN_COMPLETED);
+    world_teardown(&w);
+}
+
 static unsigned groups_online(struct world *w, char initial)
 {
     unsigned count = 0;
