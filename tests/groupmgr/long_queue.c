@@ -91,7 +91,7 @@ Test(long_queue, freed_room_tries_only_the_group_that_takes_it)
     check_free(cost_of_call(&w, COMMAND_GROUP_OFFLINE, "run7"));
     struct cost cost = cost_of_report(&w, "r-run7", REPORT_OFFLINE);
     cr_assert(cost.tries > 0 && cost.tries <= FEW_TRIES);
-    cr_assert_leq(cost.checks, 3 * MANY);
+    cr_assert_leq(cost.checks, UINT64_C(3) * MANY);
     check_text(world_state(&w, "wait0"), "Pending");
     check_free(cost_of_report(&w, "r-wait0", REPORT_ONLINE));
     world_teardown(&w);
