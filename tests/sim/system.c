@@ -18,6 +18,7 @@
 #include "consensus/consensus_private.h"
 #include "node/aio_room.h"
 #include "node/api/handlers.h"
+#include "node/api/private.h"
 #include "node/api/request.h"
 #include "node/config.h"
 #include "node/daemon_supervisor.h"
@@ -219,6 +220,11 @@ void serve_logs(const struct request *r)
 void serve_output(const struct request *r)
 {
     rpc_reply_error(r->rpc, ERROR_INVALID_FUNCTION, NULL);
+}
+
+void logs_free(struct api *a)
+{
+    (void)a;
 }
 
 struct log_keeper *log_keeper_open(uv_loop_t *loop, const struct config *config,
