@@ -13,7 +13,7 @@ from harness import BIN, SCRIPT, SLOW, Client, Cluster, Refused, wait_for, wait_
 from test_join_command import join, member, seed, words_for
 
 INCOMPATIBLE = 5075
-NEWEST = 3  # That these programs know.
+NEWEST = 4  # That these programs know.
 
 
 def hold_back(cluster, name, level):
