@@ -17,9 +17,11 @@
 #include "groupmgr/rules/queue.h"
 #include "groupmgr/rules/queue_sleep.h"
 #include "groupmgr/rules/rescue.h"
+#include "groupmgr/rules/terminate_budget.h"
 #include "groupmgr/state/authorship.h"
 #include "groupmgr/state/digest.h"
 #include "groupmgr/state/event.h"
+#include "groupmgr/state/level.h"
 #include "groupmgr/state/promise.h"
 #include "groupmgr/state/record.h"
 #include "groupmgr/state/refuse.h"
@@ -203,6 +205,21 @@ static void settle_all(struct cluster *c)
     effort_end_phase(c);
 }
 
+/* An offline has nothing to begin if its group is on a lost node. The group may still run there, so
+ * the answer must not be 0, which says that it has stopped. */
+static void answer_unconfirmed_offline(const struct cluster *c, struct reply *reply)
+{
+    const struct outcome *o = cluster_outcome(c, c->index);
+
+    if (o == NULL || outcome_operation_kind(o) != OPERATION_OFFLINE || o->result == OUTCOME_DONE)
+        return;
+    const struct group_record *g = find_group(c, o->group);
+    const struct node_record *owner = find_node(c, g->group.owner);
+    if (owner != NULL && group_may_still_run(g))
+        reply->code = refuse(reply, ERROR_IO_PENDING, "it may still run on %s, which is down",
+                             owner->node.name);
+}
+
 static void dispatch(struct cluster *c, const struct command *cmd, struct reply *reply)
 {
     unsigned first_event = cluster_change_count(c);
@@ -224,6 +241,8 @@ static void dispatch(struct cluster *c, const struct command *cmd, struct reply 
     settle_all(c);
     outcome_open(c, cmd, reply->code);
     outcomes_follow(c, first_event);
+    if (reply->code == 0 && c->level >= KEPT_OUTCOMES_LEVEL)
+        answer_unconfirmed_offline(c, reply);
     c->by = NULL;
 }
 
