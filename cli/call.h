@@ -180,6 +180,7 @@ struct change {
     const char *want;   /* The state to wait for; "": any but Failed. */
     const char *owner;  /* The owner to wait for, or NULL. */
     bool quiet;         /* Do not report success: the caller goes on. */
+    bool drains;        /* Wait for the drain of the node `name`, whatever `want` is. */
     const char *source; /* The node that a move without a target must leave, or NULL. */
 };
 
@@ -206,13 +207,6 @@ int cli_set_properties(struct cli *cli, const char *method, const char *kind, co
  * *ret has node, text and next. */
 int cli_read_logs(struct cli *cli, const char *resource, const char *node, unsigned lines,
                   const struct value *after, struct arena *a, const struct value **ret);
-
-/* If a service cannot tell when it is ready, --wait checks after a move that the service stays
- * Online for this long. */
-enum { MOVE_PROOF_MS = 1000 };
-/* Get how long a wait has checked that such a service stays Online: ", then watched for 3.0 s".
- * `since_ms` is a time of clock_boot_ms(). */
-const char *text_watched(struct arena *a, uint64_t since_ms);
 
 /* Follow operation `operation` to its end. `begun_ms` is a reading of clock_boot_ms(). */
 int cli_wait(struct cli *cli, const struct change *change, uint64_t operation, uint64_t begun_ms);

@@ -5,6 +5,7 @@
 #include "base/error.h"
 #include "cli/call.h"
 #include "cli/output.h"
+#include "cli/wait.h"
 
 static int say_json(struct cli *cli, const struct change *change, const struct value *answer)
 {
@@ -123,6 +124,8 @@ int cli_change(struct cli *cli, struct call *call, int status, const struct chan
         fprintf(cli->io->err, "! %s\n", text_field(&cli->arena, answer, "warning"));
     if (change->warn != NULL && code != 0 && !cli_has(cli, OPTION_JSON))
         change->warn(cli);
+    if (cli_has(cli, OPTION_WAIT) && change->drains)
+        return cli_wait_drain(cli, change->name, operation, begun_ms);
     if (cli_has(cli, OPTION_WAIT) && change->want != NULL)
         return cli_wait(cli, change, operation, begun_ms);
     if (change->quiet)

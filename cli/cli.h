@@ -258,6 +258,9 @@ void cli_complete(struct cli *cli, int count, char *const words[]);
  * `advice`. If `advice` is NULL, the advice comes from the table of codes. */
 void cli_report(struct cli *cli, const char *about, uint32_t code, const char *message,
                 const char *advice);
+/* Report as cli_report() does that an operation is not done. JSON gets `outcome`: "cancelled". */
+void cli_report_outcome(struct cli *cli, const char *about, const char *outcome, uint32_t code,
+                        const char *message, const char *advice);
 /* Report a wrong command line, pointing to --help. Returns CLI_USAGE. */
 int cli_usage(struct cli *cli, const char *format, ...) __attribute__((format(printf, 2, 3)));
 

@@ -31,6 +31,8 @@ static bool on_call(struct remote *r, struct remote_call *wanted, struct arena *
     for (uint32_t i = 0; i < wanted->params.len; i++)
         sink_value(call_value(&call, wanted->params.pairs[i].key.str),
                    &wanted->params.pairs[i].value);
+    if (r->deadline_ms > c->cli->deadline_ms)
+        c->cli->deadline_ms = r->deadline_ms;
     c->status = cli_call(c->cli, &call, wanted->about, a, ret);
     if (wanted->tolerates != NULL && wanted->tolerates(c->cli->refused))
         wanted->refused = c->cli->refused;
@@ -42,8 +44,8 @@ static void on_refusal(struct remote *r, const char *about, uint32_t code, const
 {
     struct connection *c = r->data;
 
-    cli_report(c->cli, about, code, cause,
-               remedy != NULL ? text_clean(r->arena, remedy, strlen(remedy)) : NULL);
+    cli_report_outcome(c->cli, about, r->outcome, code, cause,
+                       remedy != NULL ? text_clean(r->arena, remedy, strlen(remedy)) : NULL);
     c->status = code == ERROR_TIMEOUT ? CLI_TIMED_OUT : CLI_FAILED;
 }
 

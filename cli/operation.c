@@ -6,6 +6,7 @@
 #include "base/error.h"
 #include "cli/call.h"
 #include "cli/output.h"
+#include "cli/wait.h"
 
 /* A drain that waits for a busy group has no operation meanwhile. Returns whether there is one. */
 static bool tell_drains(struct cli *cli)
@@ -161,8 +162,33 @@ static bool ended_as_wanted(const struct value *begun, const struct value *end)
     return !value_is_str(value_get(end, "to"), "Failed");
 }
 
-/* Tell how operation `cli->operand` ended, or that this is not known. */
-static int tell_ended(struct cli *cli)
+/* Tell the cluster's `outcome`. JSON has the fields of the event `end` too, unless that is NULL. */
+static int tell_outcome(struct cli *cli, const struct value *outcome, const struct value *end)
+{
+    struct arena *a = &cli->arena;
+    uint64_t code = value_number(outcome, "code");
+
+    if (cli_has(cli, OPTION_JSON)) {
+        json_t *j = json_from_value(outcome);
+
+        if (end != NULL)
+            json_object_update_new(j, json_from_value(end));
+        json_object_set_new(j, "code", json_integer((json_int_t)code));
+        json_print(cli, j);
+    } else if (outcome_is_of_drain(outcome)) {
+        fprintf(cli->io->out, "%s has ended. %s\n", about_of(cli),
+                text_field(a, outcome, "message"));
+    } else {
+        fprintf(cli->io->out, "%s has ended: group %s: %s on %s. %s\n", about_of(cli),
+                text_field(a, outcome, "group"), text_field(a, outcome, "state"),
+                text_field(a, outcome, "owner"), text_field(a, outcome, "message"));
+    }
+    return code == 0 ? CLI_DONE : CLI_FAILED;
+}
+
+/* Tell how operation `cli->operand` ended, or that this is not known. Without an `outcome`, the
+ * events decide. */
+static int tell_ended(struct cli *cli, const struct value *outcome)
 {
     uint64_t id = strtoull(cli->operand, NULL, 10);
     struct arena *a = &cli->arena;
@@ -177,6 +203,8 @@ static int tell_ended(struct cli *cli)
         return status;
     begun = event_of(events, id);
     end = begun != NULL ? end_of(events, begun) : NULL;
+    if (outcome != NULL)
+        return tell_outcome(cli, outcome, end);
     if (end == NULL) {
         cli_report(cli, about_of(cli), ERROR_NOT_FOUND,
                    "it was cancelled before it began, ended too long ago, or never existed", NULL);
@@ -198,15 +226,26 @@ static int tell_ended(struct cli *cli)
 static const struct value *operation_now(struct cli *cli, int *ret_status)
 {
     const struct value *op = NULL;
+    struct wait w = {
+        .cli = cli, .about = about_of(cli), .operation = strtoull(cli->operand, NULL, 10)};
     bool quiet = cli->quiet;
 
+    *ret_status = wait_read_outcome(&w, &cli->arena);
+    if (*ret_status != CLI_DONE)
+        return NULL;
+    if (w.stage == STAGE_DECIDED) {
+        *ret_status = tell_ended(cli, w.outcome);
+        return NULL;
+    }
+    if (w.stage != STAGE_MISSING)
+        return w.outcome;
     cli->quiet = true;
     *ret_status = read_operation(cli, &op);
     cli->quiet = quiet;
     if (*ret_status == CLI_DONE)
         return op;
     if (*ret_status == CLI_FAILED && cli->refused == ERROR_NOT_FOUND)
-        *ret_status = tell_ended(cli);
+        *ret_status = tell_ended(cli, NULL);
     else
         *ret_status = read_operation(cli, &op);
     return *ret_status == CLI_DONE ? op : NULL;
@@ -226,8 +265,12 @@ int run_operation_show(struct cli *cli)
         return status;
     if (cli_has(cli, OPTION_JSON))
         return json_print_value(cli, op);
-    fprintf(cli->io->out, "%s: %s of group %s, begun %s\n", about_of(cli),
-            text_field(a, op, "kind"), text_field(a, op, "group"), text_since(a, op));
+    if (outcome_is_of_drain(op))
+        fprintf(cli->io->out, "%s: drain of node %s, begun %s\n", about_of(cli),
+                text_field(a, op, "source"), text_since(a, op));
+    else
+        fprintf(cli->io->out, "%s: %s of group %s, begun %s\n", about_of(cli),
+                text_field(a, op, "kind"), text_field(a, op, "group"), text_since(a, op));
     pairs_init(&t, a);
     for (size_t i = 0; i < sizeof keys / sizeof keys[0]; i++) {
         const char *text = text_field(a, op, keys[i]);
@@ -280,6 +323,8 @@ int run_operation_wait(struct cli *cli)
 
     if (op == NULL)
         return status;
+    if (outcome_is_of_drain(op) && value_get_str(op, "source", SIZE_MAX, &change.name))
+        return cli_wait_drain(cli, change.name, id, clock_boot_ms());
     value_get_str(op, "group", SIZE_MAX, &change.name);
     change.want = wanted(text_field(&cli->arena, op, "kind"));
     if (value_get_str(op, "resource", SIZE_MAX, &change.name))

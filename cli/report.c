@@ -4,8 +4,8 @@
 #include "base/error.h"
 #include "cli/output.h"
 
-static void report_json(struct cli *cli, const char *about, uint32_t code, const char *message,
-                        const char *advice)
+static void report_json(struct cli *cli, const char *about, const char *outcome, uint32_t code,
+                        const char *message, const char *advice)
 {
     json_t *j = json_object();
     const char *words =
@@ -15,6 +15,8 @@ static void report_json(struct cli *cli, const char *about, uint32_t code, const
     json_object_set_new(j, "name", json_string(error_name(code)));
     json_object_set_new(j, "message", json_from_text(words));
     json_object_set_new(j, "advice", json_from_text(advice));
+    if (outcome != NULL)
+        json_object_set_new(j, "outcome", json_from_text(outcome));
     json_dumpf(j, cli->io->err, 0);
     fputc('\n', cli->io->err);
     json_decref(j);
@@ -34,6 +36,12 @@ static bool ends_with_code(const char *message, uint32_t code)
 void cli_report(struct cli *cli, const char *about, uint32_t code, const char *message,
                 const char *advice)
 {
+    cli_report_outcome(cli, about, NULL, code, message, advice);
+}
+
+void cli_report_outcome(struct cli *cli, const char *about, const char *outcome, uint32_t code,
+                        const char *message, const char *advice)
+{
     const char *name = error_name(code);
     FILE *err = cli->io->err;
 
@@ -43,7 +51,7 @@ void cli_report(struct cli *cli, const char *about, uint32_t code, const char *m
         advice = error_advice(code);
     message = text_clean(&cli->arena, message, strlen(message));
     if (cli_has(cli, OPTION_JSON)) {
-        report_json(cli, about, code, message, advice);
+        report_json(cli, about, outcome, code, message, advice);
         return;
     }
     fputs("holdfast: ", err);
@@ -78,7 +86,7 @@ int cli_usage(struct cli *cli, const char *format, ...)
     else if (noun != NULL)
         help = arena_printf(a, "holdfast %s --help", noun);
     if (cli_has(cli, OPTION_JSON)) {
-        report_json(cli, NULL, ERROR_INVALID_PARAMETER, words, help);
+        report_json(cli, NULL, NULL, ERROR_INVALID_PARAMETER, words, help);
     } else {
         fprintf(cli->io->err, "holdfast: %s\n  try: %s\n", text_clean(a, words, strlen(words)),
                 help);

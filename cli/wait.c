@@ -1,34 +1,65 @@
-/* --wait: follows a group or resource until the operation has ended, no restart or failover is
- * planned, and nothing in the group is pending. If the wait ended earlier, the next command could
- * be refused.
- *
- * A service that cannot tell when it is ready is Online as soon as it has been started, even if it
- * ends a moment later. So the wait ends only when the service has stayed Online for a while:
- * START_PROOF_MS after a start, since it may be new or just repaired; MOVE_PROOF_MS after a move,
- * since it ran before. */
+/* --wait: follows a call about a group or resource until the cluster has decided its outcome, and
+ * reports that. */
+#include "cli/wait.h"
+
 #include <string.h>
 #include <time.h>
 
 #include "base/clock.h"
 #include "base/error.h"
 #include "base/text.h"
-#include "cli/call.h"
 #include "cli/output.h"
 
-enum { POLL_MS = 75, START_PROOF_MS = 3000, FAILURES_SHOWN = 4 };
+enum { FAILURES_SHOWN = 4 };
 
-struct wait {
-    struct cli *cli;
-    const struct change *change;
-    const char *about; /* "group DemoGroup" */
-    uint64_t operation;
-    uint64_t begun_ms;
-    uint64_t life;      /* Newest unproved_life(): it must stay Online for a while; 0: none. */
-    uint64_t online_ms; /* When that life was first seen Online, by clock_boot_ms(). */
-    bool restless;      /* The resource is done, but its group is still busy. */
-    unsigned turns;     /* Updates of the live line. */
-    bool live;
-};
+/* Get the `watched_ms` of a decided call from the cluster's times: polls may miss its beginning. */
+static uint64_t watched_since(const struct wait *w)
+{
+    uint64_t ms = value_number(w->outcome, "decided_ms") - value_number(w->outcome, "ended_ms");
+    uint64_t now_ms = clock_boot_ms();
+
+    if (ms == 0)
+        return 0;
+    return ms < now_ms - w->begun_ms ? now_ms - ms : w->begun_ms;
+}
+
+int wait_read_outcome(struct wait *w, struct arena *a)
+{
+    struct call call;
+
+    call_init(&call, "operation.get", false);
+    call_uint(&call, "id", w->operation);
+    call_true(&call, "ended");
+    if (cli_has(w->cli, OPTION_STALE))
+        call_true(&call, "stale");
+    call.tolerates = outcome_is_missing;
+    int status = cli_call(w->cli, &call, w->about, a, &w->outcome);
+    if (status != CLI_DONE)
+        w->outcome = NULL;
+    w->stage = outcome_stage(w->outcome);
+    if (w->stage == STAGE_DECIDED)
+        w->watched_ms = watched_since(w);
+    if (w->stage == STAGE_UNDER_WAY)
+        w->watched_ms = 0;
+    if (w->stage == STAGE_WATCHED && w->watched_ms == 0)
+        w->watched_ms = clock_boot_ms();
+    if (w->stage == STAGE_WATCHED && !w->extended && w->cli->deadline_ms != 0 &&
+        w->cli->deadline_ms < w->watched_ms + WATCHED_MS_MAX) {
+        w->cli->deadline_ms = w->watched_ms + WATCHED_MS_MAX;
+        w->extended = true;
+    }
+    return outcome_is_missing(w->cli->refused) ? CLI_DONE : status;
+}
+
+bool wait_is_late(const struct wait *w)
+{
+    return w->cli->deadline_ms != 0 && clock_boot_ms() + WAIT_POLL_MS >= w->cli->deadline_ms;
+}
+
+void wait_pause(void)
+{
+    nanosleep(&(struct timespec){.tv_nsec = WAIT_POLL_MS * 1000000L}, NULL);
+}
 
 static const char *wait_elapsed(const struct wait *w, struct arena *a)
 {
@@ -39,7 +70,7 @@ static const char *wait_elapsed(const struct wait *w, struct arena *a)
  * does not count. */
 static uint64_t end_elapsed_ms(const struct wait *w)
 {
-    return (w->life != 0 ? w->online_ms : clock_boot_ms()) - w->begun_ms;
+    return (w->watched_ms != 0 ? w->watched_ms : clock_boot_ms()) - w->begun_ms;
 }
 
 static int wait_poll(struct wait *w, struct arena *a, const struct value **ret)
@@ -51,29 +82,23 @@ static int wait_poll(struct wait *w, struct arena *a, const struct value **ret)
     return cli_call(w->cli, &call, w->about, a, ret);
 }
 
-static bool is_pending(const char *state)
+bool wait_is_as_asked(const struct wait *w, struct arena *a, const struct value *object)
+{
+    const struct change *change = w->change;
+    const char *state = text_field(a, object, "state");
+    const char *owner = text_field(a, object, "owner");
+
+    if (change->owner != NULL && !name_equal(owner, change->owner))
+        return false;
+    if (change->owner == NULL && change->source != NULL && name_equal(owner, change->source))
+        return false;
+    return change->want[0] == '\0' ? strcmp(state, "Failed") != 0
+                                   : strcmp(state, change->want) == 0;
+}
+
+bool state_is_pending(const char *state)
 {
     return style_of_state(state) == STYLE_BUSY && strcmp(state, "PartialOnline") != 0;
-}
-
-static bool waits_turn(const struct value *resource)
-{
-    bool waits = false;
-
-    return value_get_bool(resource, "waits_turn", &waits) && waits;
-}
-
-/* Returns whether nothing in the group is pending. A resource may be pending even if the group is
- * Failed. */
-static bool is_at_rest(struct arena *a, const struct value *group)
-{
-    const struct value *resources = value_get_array(group, "resources");
-
-    for (uint32_t i = 0; resources != NULL && i < resources->len; i++)
-        if (is_pending(text_field(a, &resources->items[i], "state")) &&
-            !waits_turn(&resources->items[i]))
-            return false;
-    return !is_pending(text_field(a, group, "state"));
 }
 
 /* Get the group of a resource, or the group that `object` is. Resources that depend on a resource
@@ -100,94 +125,11 @@ static const struct value *find_stayed(const struct wait *w, const struct value 
     return r != NULL && value_number(r, "operation") >= w->operation ? r : NULL;
 }
 
-/* Returns whether the cluster is about to restart the object or to fail it over. */
-static bool recovers(const struct value *object)
-{
-    bool group = false;
-
-    value_get_bool(object, "recovers", &group);
-    return group || value_get_map(object, "recovery") != NULL;
-}
-
-static bool is_as_asked(const struct wait *w, struct arena *a, const struct value *object)
-{
-    const struct change *change = w->change;
-    const char *state = text_field(a, object, "state");
-    const char *owner = text_field(a, object, "owner");
-
-    if (change->owner != NULL && !name_equal(owner, change->owner))
-        return false;
-    if (change->owner == NULL && change->source != NULL && name_equal(owner, change->source))
-        return false;
-    return change->want[0] == '\0' ? strcmp(state, "Failed") != 0
-                                   : strcmp(state, change->want) == 0;
-}
-
-/* Get the life of a resource that must stay Online for a while; otherwise 0. A resource must do so
- * if this operation or a later one brought it Online, and it cannot tell when it is ready. A life
- * lasts from one start to the next; its number is the index at which the resource last began to
- * start or stop. */
-static uint64_t unproved_life(const struct wait *w, const struct value *resource)
-{
-    bool tells_ready = true;
-    uint64_t life = 0;
-
-    value_get_bool(resource, "tells_ready", &tells_ready);
-    value_get_uint(resource, "operation", &life);
-    return tells_ready || life < w->operation ||
-                   !value_is_str(value_get(resource, "state"), "Online")
-               ? 0
-               : life;
-}
-
-static uint64_t proof_ms(const struct wait *w)
-{
-    return strcmp(w->change->want, "Online") == 0 ? START_PROOF_MS : MOVE_PROOF_MS;
-}
-
-/* Returns whether all services have stayed Online for long enough. A restart between two polls
- * begins a life with a higher number, so it is enough to compare the newest one. */
-static bool is_proved(struct wait *w, const struct value *object)
-{
-    const struct value *resources = value_get_array(object, "resources");
-    uint64_t now_ms = clock_boot_ms(), newest = unproved_life(w, object);
-
-    for (uint32_t i = 0; resources != NULL && i < resources->len; i++) {
-        uint64_t life = unproved_life(w, &resources->items[i]);
-        newest = life > newest ? life : newest;
-    }
-    if (newest != w->life) {
-        w->life = newest;
-        w->online_ms = now_ms;
-    }
-    return newest == 0 || now_ms - w->online_ms >= proof_ms(w) ||
-           (w->cli->deadline_ms != 0 && now_ms + POLL_MS >= w->cli->deadline_ms);
-}
-
-/* Returns whether the operation has ended. If another one has begun meanwhile, the state stays
- * Pending: wait for that one, too, and take the state in which it ends. */
-static bool has_ended(struct wait *w, struct arena *a, const struct value *object)
-{
-    uint64_t running = 0;
-
-    value_get_uint(value_get_map(object, "operation"), "id", &running);
-    if (strcmp(w->change->want, "Offline") == 0 && value_is_true(object, "may_still_run"))
-        return false;
-    if (!is_at_rest(a, object) || (running != 0 && running == w->operation))
-        return false;
-    if (is_as_asked(w, a, object))
-        return is_proved(w, object);
-    /* A service that is Online on the wrong node must also stay Online for a while. Otherwise the
-     * report would suggest that the service is safe on that node. */
-    return !recovers(object) &&
-           (value_is_str(value_get(object, "state"), "Failed") || is_proved(w, object));
-}
-
 /* -------------------------------------------------------------- live line */
 
 static void live_clear(const struct wait *w)
 {
-    if (w->live && w->turns > 0) {
+    if (w->turns > 0) {
         fputs("\r\033[K", w->cli->io->err);
         fflush(w->cli->io->err);
     }
@@ -205,7 +147,7 @@ static void live_show(struct wait *w, struct arena *a, const struct value *objec
                                     text_clean(a, w->change->name, strlen(w->change->name)),
                                     text_state(a, object, "state"), wait_elapsed(w, a));
 
-    if (!w->live)
+    if (!io->err_is_terminal || cli_has(w->cli, OPTION_JSON))
         return;
     w->turns++;
     for (int pending = 1; pending >= 0; pending--) {
@@ -214,7 +156,7 @@ static void live_show(struct wait *w, struct arena *a, const struct value *objec
             const char *state = text_field(a, r, "state"), *recovery = text_recovery(a, r);
             if (text_width(line) > width)
                 break;
-            if ((is_pending(state) || recovery[0] != '\0') == (pending == 1))
+            if ((state_is_pending(state) || recovery[0] != '\0') == (pending == 1))
                 line = arena_printf(a, "%s  %s %s", line, text_field(a, r, "name"),
                                     recovery[0] != '\0' ? recovery : state);
         }
@@ -225,9 +167,13 @@ static void live_show(struct wait *w, struct arena *a, const struct value *objec
 
 /* ---------------------------------------------------------------- the end */
 
-const char *text_watched(struct arena *a, uint64_t since_ms)
+const char *wait_duration(const struct wait *w, struct arena *a)
 {
-    return arena_printf(a, ", then watched for %s", text_duration(a, clock_boot_ms() - since_ms));
+    const char *took = text_duration(a, end_elapsed_ms(w));
+
+    return w->watched_ms == 0 ? took
+                              : arena_printf(a, "%s, then watched for %s", took,
+                                             text_duration(a, clock_boot_ms() - w->watched_ms));
 }
 
 static int end_well(const struct wait *w, struct arena *a, const struct value *object)
@@ -237,13 +183,13 @@ static int end_well(const struct wait *w, struct arena *a, const struct value *o
     if (cli_has(cli, OPTION_JSON)) {
         json_t *j = json_from_value(object);
         json_object_set_new(j, "code", json_integer(0));
+        json_object_set_new(j, "outcome", json_string("done"));
         json_object_set_new(j, "index", json_integer((json_int_t)w->operation));
         json_object_set_new(j, "elapsed_ms", json_integer((json_int_t)end_elapsed_ms(w)));
         return json_print(cli, j);
     }
-    fprintf(cli->io->out, "%s: %s on %s after %s%s\n", text_clean(a, w->about, strlen(w->about)),
-            text_field(a, object, "state"), text_field(a, object, "owner"),
-            text_duration(a, end_elapsed_ms(w)), w->life != 0 ? text_watched(a, w->online_ms) : "");
+    fprintf(cli->io->out, "%s: %s on %s after %s\n", text_clean(a, w->about, strlen(w->about)),
+            text_field(a, object, "state"), text_field(a, object, "owner"), wait_duration(w, a));
     return CLI_DONE;
 }
 
@@ -329,7 +275,7 @@ static const char *text_past_failure(struct arena *a, const struct value *event)
                         text_is_known(text) ? text : error_text(code));
 }
 
-/* Report that the operation did not end as requested. */
+/* Report that the operation did not reach the state that was asked for. */
 static int end_badly(const struct wait *w, struct arena *a, const struct value *object,
                      const struct value *stayed)
 {
@@ -356,7 +302,7 @@ static int end_badly(const struct wait *w, struct arena *a, const struct value *
         look = arena_printf(a, "%s; holdfast resource logs %s --node %s", look,
                             text_field(a, past, "name"), text_field(a, past, "node"));
     }
-    if (stayed != NULL && is_as_asked(w, a, object))
+    if (stayed != NULL && wait_is_as_asked(w, a, object))
         asked = "restarted";
     else if (change->want[0] == '\0' && change->owner != NULL &&
              name_equal(change->owner, text_field(a, object, "owner")))
@@ -367,56 +313,77 @@ static int end_badly(const struct wait *w, struct arena *a, const struct value *
     message = arena_printf(a, "%s on %s after %s, not %s%s%s", text_field(a, object, "state"),
                            text_field(a, object, "owner"), wait_elapsed(w, a), asked,
                            failures[0] == '\0' ? "" : ": ", failures);
-    cli_report(w->cli, w->about, code == 0 ? ERROR_RESOURCE_FAILED : code, message, look);
+    if (w->stage == STAGE_DECIDED)
+        code = (uint32_t)value_number(w->outcome, "code");
+    cli_report_outcome(w->cli, w->about, "failed", code == 0 ? ERROR_RESOURCE_FAILED : code,
+                       message, look);
+    return CLI_FAILED;
+}
+
+/* Report the cluster's outcome. The state of `object` only adds details. */
+static int end_decided(const struct wait *w, struct arena *a, const struct value *object,
+                       const struct value *stayed)
+{
+    const char *result = text_field(a, w->outcome, "outcome");
+    uint32_t code = (uint32_t)value_number(w->outcome, "code");
+
+    if (code == 0)
+        return end_well(w, a, object);
+    if (outcome_shows_in_state(w->outcome) && (stayed != NULL || !wait_is_as_asked(w, a, object)))
+        return end_badly(w, a, object, stayed);
+    cli_report_outcome(w->cli, w->about, result, code,
+                       arena_printf(a, "%s It is %s on %s after %s",
+                                    text_field(a, w->outcome, "message"),
+                                    text_state(a, object, "state"), text_field(a, object, "owner"),
+                                    wait_elapsed(w, a)),
+                       text_look(w, a, object));
     return CLI_FAILED;
 }
 
 static int end_late(const struct wait *w, struct arena *a, const struct value *object)
 {
+    bool restless = strcmp(w->change->kind, "resource") == 0 && w->watched_ms == 0 &&
+                    !value_is_true(object, "may_still_run") && wait_is_as_asked(w, a, object);
     const char *state = text_state(a, object, "state");
 
     cli_report(w->cli, w->about, ERROR_TIMEOUT,
                arena_printf(a, "%s%s after %s; operation %llu goes on",
-                            w->restless ? "its group is still busy, it is " : "still ", state,
+                            restless ? "its group is still busy, it is " : "still ", state,
                             wait_elapsed(w, a), (unsigned long long)w->operation),
                arena_printf(a, "holdfast %s show %s", w->change->kind, w->change->name));
     return CLI_TIMED_OUT;
 }
 
 /* Poll once. Returns true when the wait is over, with *ret_status. */
-static bool wait_step(struct wait *w, int *ret_status)
+static bool wait_step(struct wait *w, struct arena *a, int *ret_status)
 {
-    struct timespec pause = {.tv_nsec = POLL_MS * 1000000L};
-    const struct value *object, *group = NULL;
-    struct arena a = {0}; /* For this poll only: a wait may be long. */
-    bool over = true, ended = false, rest = true;
+    const struct value *object = NULL, *group = NULL;
+    int status = wait_read_outcome(w, a);
 
-    *ret_status = wait_poll(w, &a, &object);
-    if (*ret_status == CLI_DONE && (ended = has_ended(w, &a, object)))
-        *ret_status = look_at_group(w, &a, object, &group);
-    if (*ret_status == CLI_DONE && ended)
-        rest = is_at_rest(&a, group);
-    w->restless = ended && !rest;
-    if (*ret_status != CLI_DONE) {
-        live_clear(w);
-    } else if (ended && rest) {
-        const struct value *stayed = find_stayed(w, group);
-
-        live_clear(w);
-        *ret_status = stayed == NULL && is_as_asked(w, &a, object)
-                          ? end_well(w, &a, object)
-                          : end_badly(w, &a, object, stayed);
-    } else if (w->cli->deadline_ms != 0 && clock_boot_ms() + POLL_MS >= w->cli->deadline_ms) {
-        live_clear(w);
-        *ret_status = end_late(w, &a, object);
-    } else {
-        over = false;
-        live_show(w, &a, object);
+    if (status == CLI_DONE)
+        status = wait_poll(w, a, &object);
+    bool ended = status == CLI_DONE && (w->stage == STAGE_MISSING ? old_has_ended(w, a, object)
+                                                                  : w->stage == STAGE_DECIDED);
+    if (ended)
+        status = look_at_group(w, a, object, &group);
+    if (ended && status == CLI_DONE && w->stage == STAGE_MISSING)
+        ended = old_is_at_rest(a, group);
+    if (status == CLI_DONE && !ended && !wait_is_late(w)) {
+        live_show(w, a, object);
+        return false;
     }
-    arena_release(&a);
-    if (!over)
-        nanosleep(&pause, NULL);
-    return over;
+    live_clear(w);
+    if (status != CLI_DONE)
+        *ret_status = status;
+    else if (!ended)
+        *ret_status = end_late(w, a, object);
+    else if (w->stage == STAGE_DECIDED)
+        *ret_status = end_decided(w, a, object, find_stayed(w, group));
+    else if (find_stayed(w, group) == NULL && wait_is_as_asked(w, a, object))
+        *ret_status = end_well(w, a, object);
+    else
+        *ret_status = end_badly(w, a, object, find_stayed(w, group));
+    return true;
 }
 
 int cli_wait(struct cli *cli, const struct change *change, uint64_t operation, uint64_t begun_ms)
@@ -427,11 +394,15 @@ int cli_wait(struct cli *cli, const struct change *change, uint64_t operation, u
         .about = arena_printf(&cli->arena, "%s %s", change->kind, change->name),
         .operation = operation,
         .begun_ms = begun_ms,
-        .live = cli->io->err_is_terminal && !cli_has(cli, OPTION_JSON),
     };
-    int status;
 
-    while (!wait_step(&w, &status))
-        ;
-    return status;
+    for (;; wait_pause()) {
+        struct arena a = {0}; /* For this poll only: a wait may be long. */
+        int status;
+        bool over = wait_step(&w, &a, &status);
+
+        arena_release(&a);
+        if (over)
+            return status;
+    }
 }

@@ -2,6 +2,7 @@
 #include "base/text.h"
 #include "clusapi/answer.h"
 #include "clusapi/moment.h"
+#include "clusapi/operation.h"
 #include "clusapi/registry/store.h"
 #include "clusapi/wide.h"
 
@@ -166,7 +167,15 @@ static CLUSTER_GROUP_STATE group_wait(HGROUP group)
 
 static DWORD group_wait_online(HGROUP group)
 {
-    switch (group_wait(group)) {
+    HOLDFAST_OUTCOME outcome;
+    DWORD code = operation_await(group, HANDLE_GROUP, INFINITE, &outcome);
+
+    if (code == ERROR_SUCCESS && outcome.Result != HoldfastResultDone)
+        return outcome.Result == HoldfastResultFailed ? ERROR_RESOURCE_FAILED
+                                                      : ERROR_GROUP_NOT_ONLINE;
+    if (code != ERROR_NOT_FOUND)
+        return code;
+    switch (group_wait(group)) { /* Nodes of 0.1.0 have no outcomes. */
     case ClusterGroupOnline:
         return ERROR_SUCCESS;
     case ClusterGroupStateUnknown:
@@ -187,7 +196,7 @@ static DWORD group_wait_moment(HGROUP group, DWORD code, CLUSTER_GROUP_STATE goa
         CLUSTER_GROUP_STATE state = group_progress(group);
 
         if (state == goal)
-            code = ERROR_SUCCESS;
+            code = operation_confirm(group, HANDLE_GROUP);
         if (state != ClusterGroupPending)
             break;
     }
@@ -281,11 +290,10 @@ DWORD WINAPI MoveClusterGroup(HGROUP hGroup, HNODE hDestinationNode)
     handled_release(group);
     struct whereabouts was = whereabouts_get(hGroup);
     code = MoveClusterGroupEx(hGroup, hDestinationNode, 0, NULL, 0);
-    if (code == ERROR_IO_PENDING && was.state != ClusterGroupStateUnknown &&
-        group_wait_moment(hGroup, code, was.state) == ERROR_SUCCESS &&
-        has_arrived(hGroup, &was, hDestinationNode))
-        return ERROR_SUCCESS;
-    return code;
+    if (code != ERROR_IO_PENDING || was.state == ClusterGroupStateUnknown)
+        return code;
+    code = group_wait_moment(hGroup, code, was.state);
+    return has_arrived(hGroup, &was, hDestinationNode) ? code : ERROR_IO_PENDING;
 }
 
 DWORD WINAPI CancelClusterGroupOperation(HGROUP hGroup, DWORD dwCancelFlags_RESERVED)
@@ -366,7 +374,7 @@ DWORD WINAPI DestroyClusterGroup(HGROUP hGroup)
     uint32_t code = object_get_for_change(hGroup, HANDLE_GROUP, &group);
 
     if (code == ERROR_SUCCESS)
-        code = OfflineClusterGroup(hGroup);
+        code = OfflineClusterGroupEx(hGroup, 0, NULL, 0);
     if (code == ERROR_IO_PENDING) {
         /* If the group does not end Offline, nothing is deleted: a part of it would be left. */
         CLUSTER_GROUP_STATE state = group_wait(hGroup);

@@ -1,7 +1,7 @@
 /* Changes to the objects of object.h. */
 #include "base/text.h"
 #include "clusapi/answer.h"
-#include "clusapi/object.h"
+#include "clusapi/operation.h"
 #include "clusapi/session.h"
 #include "clusapi/wide.h"
 
@@ -20,6 +20,7 @@ uint32_t object_send(const struct object *o, struct call *call)
     call->changing = true;
     call->name = object_reference(o, &a);
     uint32_t code = session_call(o->session, call, &a, &answer);
+    operation_note(code == ERROR_SUCCESS ? value_number(answer, "index") : 0);
     if (code == ERROR_SUCCESS)
         code = code_of(answer);
     call->name = NULL;
@@ -71,6 +72,7 @@ uint32_t object_change(void *handle, enum handle_kind kind, struct change *chang
     struct object *o = handle_get(handle, kind);
     struct arena a = {0};
 
+    operation_note(0);
     if (o == NULL)
         return ERROR_INVALID_HANDLE;
     uint32_t code = second_reference(o, change->node, HANDLE_NODE, &a, &call.node);

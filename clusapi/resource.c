@@ -2,6 +2,7 @@
 #include "base/text.h"
 #include "clusapi/answer.h"
 #include "clusapi/moment.h"
+#include "clusapi/operation.h"
 #include "clusapi/resource_type.h"
 #include "clusapi/wide.h"
 
@@ -148,7 +149,7 @@ static DWORD resource_wait_moment(HRESOURCE resource, DWORD code, CLUSTER_RESOUR
     for (struct moment m = moment_begin(); code == ERROR_IO_PENDING && moment_pause(&m);) {
         int state = object_read_state(resource, HANDLE_RESOURCE);
         if (state == (int)goal)
-            code = ERROR_SUCCESS;
+            code = operation_confirm(resource, HANDLE_RESOURCE);
         else if (state == ClusterResourceOffline && provider_has_failed(resource))
             code = ERROR_CLUSTER_RESOURCE_PROVIDER_FAILED;
         if (state != ClusterResourceOnlinePending && state != ClusterResourceOfflinePending)

@@ -8,8 +8,6 @@
 #include "base/text.h"
 #include "definition/calls.h"
 
-enum { POLL_MS_MIN = 5, POLL_MS_MAX = 250 };
-
 /* Get the groups of the steps from turn `first` to turn `last`, as a sorted map. */
 static struct value groups_of_turns(struct arena *a, const struct plan *plan, unsigned first,
                                     unsigned last)
@@ -48,9 +46,8 @@ static bool find_busy(struct remote *r, const struct value *groups, struct arena
     return ok;
 }
 
-/* Sleep for `*pause_ms`, and make the next pause longer. Fails if the time is over. */
-static bool pause_for(struct remote *r, const char *group, const char *cause, const char *remedy,
-                      long *pause_ms)
+bool remote_pause(struct remote *r, const char *group, const char *cause, const char *remedy,
+                  long *pause_ms)
 {
     if (r->deadline_ms != 0 && clock_boot_ms() + 2 * (uint64_t)*pause_ms >= r->deadline_ms) {
         r->refuse(r, planned_object(r->arena, "group", group), ERROR_TIMEOUT, cause, remedy);
@@ -71,22 +68,47 @@ static bool await_rest(struct remote *r, const struct value *groups)
         bool ok = find_busy(r, groups, &a, &busy);
 
         if (busy != NULL)
-            ok = pause_for(r, busy, "its operation is still under way", "holdfast operation list",
-                           &pause_ms);
+            ok = remote_pause(r, busy, "its operation is still under way",
+                              "holdfast operation list", &pause_ms);
         arena_release(&a);
         if (!ok || busy == NULL)
             return ok;
     }
 }
 
-static bool await_turn(struct remote *r, const struct plan *plan, unsigned turn)
+/* Wait until the next step, the first of its turn, may be taken. */
+static bool await_turn(struct remote *r, const struct planned *p)
 {
+    const struct step *steps = p->plan.steps;
+    unsigned turn = steps[p->steps_done].turn;
+    struct step_failure failure = {0};
     struct arena a = {0};
-    struct value groups = groups_of_turns(&a, plan, turn - 1, turn);
+    struct value groups = groups_of_turns(&a, &p->plan, turn - 1, turn);
     bool ok = await_rest(r, &groups);
 
     arena_release(&a);
-    return ok;
+    for (unsigned i = p->steps_done;
+         ok && failure.code == 0 && i-- > 0 && steps[i].turn == turn - 1;)
+        if (step_is_stop(&steps[i]))
+            ok = step_await(r, p, i, &failure);
+    if (failure.code != 0)
+        step_failure_tell(r, &failure);
+    return ok && failure.code == 0;
+}
+
+/* An earlier apply may have begun the stops that come before the starts of this one. */
+static bool await_earlier_stops(struct remote *r, const struct planned *p)
+{
+    struct value groups = TREE_MAP;
+
+    for (unsigned i = 0; i < p->plan.goal_count; i++) {
+        const struct goal *goal = &p->plan.goals[i];
+
+        if (goal->is_offline && goal->state != NULL && strcmp(goal->state, "Offline") != 0)
+            tree_put(r->arena, &groups, goal->group, tree_bool(true));
+    }
+    tree_sort(&groups);
+    return await_rest(r, &groups) && (p->risk_running_twice || earlier_stops_check(r, p));
 }
 
 static bool take_step(struct remote *r, struct planned *p, const struct step *step)
@@ -104,8 +126,10 @@ static bool take_step(struct remote *r, struct planned *p, const struct step *st
     if (expect != 0)
         tree_put(&a, &call.params, "expect", tree_number((int64_t)expect));
     bool ok = r->call(r, &call, &a, &answer);
-    if (ok)
-        conditions_follow(p, step, value_number(answer, "index"));
+    if (ok) {
+        p->indexes[p->steps_done] = value_number(answer, "index");
+        conditions_follow(p, step, p->indexes[p->steps_done]);
+    }
     if (ok && value_get(answer, "warning") != NULL)
         warnings_take(r, p, call.about, tree_text_at(answer, "warning"));
     arena_release(&a);
@@ -124,7 +148,7 @@ bool step_is_stop(const struct step *step)
            strcmp(step->method, "resource.offline") == 0;
 }
 
-static const char *why_remedy(struct arena *a, const char *name)
+const char *why_remedy(struct arena *a, const char *name)
 {
     return arena_printf(a, "holdfast why %s", shell_word(name).text);
 }
@@ -132,36 +156,46 @@ static const char *why_remedy(struct arena *a, const char *name)
 /* The objects that are not as the definition says in the end. */
 struct misses {
     struct value groups;                /* A map of their groups, in the order of the findings. */
-    const char *about, *cause, *remedy; /* Of the first object. */
+    struct step_failure first;
 };
+
+static void misses_add(struct remote *r, struct misses *m, const char *group,
+                       const struct step_failure *f)
+{
+    if (m->groups.len == 0)
+        m->first = *f;
+    if (tree_find(&m->groups, group).type == VALUE_NIL)
+        tree_put(r->arena, &m->groups, group, tree_bool(true));
+}
 
 static void miss(struct remote *r, struct misses *m, const char *group, const char *about,
                  const char *state, const char *wanted, const char *remedy)
 {
-    if (m->groups.len == 0) {
-        m->about = arena_printf(r->arena, "%s", about);
-        m->cause = arena_printf(r->arena, "all is set, but it is %s and not %s", state, wanted);
-        m->remedy = arena_printf(r->arena, "%s", remedy);
-    }
-    if (tree_find(&m->groups, group).type == VALUE_NIL)
-        tree_put(r->arena, &m->groups, group, tree_bool(true));
+    struct step_failure f = {
+        .code = ERROR_INVALID_STATE,
+        .about = arena_printf(r->arena, "%s", about),
+        .cause = arena_printf(r->arena, "all is set, but it is %s and not %s", state, wanted),
+        .remedy = arena_printf(r->arena, "%s", remedy)};
+
+    misses_add(r, m, group, &f);
 }
 
 static void tell_misses(struct remote *r, const struct misses *m)
 {
     struct bytes cause = BYTES_INIT;
+    struct step_failure f = m->first;
 
-    bytes_printf(&cause, "%s", m->cause);
+    bytes_printf(&cause, "%s", f.cause);
     for (uint32_t i = 1; i < m->groups.len; i++)
         bytes_printf(&cause, "%s%s", i > 1 ? ", " : "; other groups that are not as defined: ",
                      m->groups.pairs[i].key.str);
-    r->refuse(r, m->about, ERROR_INVALID_STATE,
-              arena_strndup(r->arena, (const char *)cause.data, cause.len), m->remedy);
+    f.cause = arena_strndup(r->arena, (const char *)cause.data, cause.len);
+    step_failure_tell(r, &f);
     bytes_release(&cause);
 }
 
 /* Note a miss unless the object that `step` has started or stopped is so now. */
-static bool check_outcome(struct remote *r, const struct step *step, struct misses *m)
+static bool check_state(struct remote *r, const struct step *step, struct misses *m)
 {
     const char *about = planned_object(r->arena, step->noun, step->name);
     const char *wanted = step_is_start(step) ? "Online" : "Offline";
@@ -223,8 +257,8 @@ static bool await_goals(struct remote *r, const struct goal goals[], unsigned co
         waits = unmet != NULL && tree_find(&m->groups, goals->group).type == VALUE_NIL &&
                 (value_is_true(group, "recovers") || strstr(state, "Pending"));
         if (waits) {
-            ok = pause_for(r, goals->group, "it is still on its way", why_remedy(&a, goals->group),
-                           &pause_ms);
+            ok = remote_pause(r, goals->group, "it is still on its way",
+                              why_remedy(&a, goals->group), &pause_ms);
         } else if (unmet != NULL) {
             bool is_left = unmet->shortfall == SHORTFALL_NOT_STARTED ||
                            unmet->shortfall == SHORTFALL_NOT_STOPPED;
@@ -259,9 +293,15 @@ bool planned_await(struct remote *r, const struct planned *p)
 
     for (unsigned i = 0; ok && i < plan->step_count; i++) {
         const struct step *step = &plan->steps[i];
+        struct step_failure failure;
 
-        if (step_is_start(step) || (step_is_stop(step) && !is_deleted(plan, step)))
-            ok = check_outcome(r, step, &misses);
+        if (!step_is_start(step) && (!step_is_stop(step) || is_deleted(plan, step)))
+            continue;
+        ok = step_await(r, p, i, &failure);
+        if (failure.code != 0)
+            misses_add(r, &misses, step->group, &failure);
+        else if (ok)
+            ok = check_state(r, step, &misses);
     }
     for (unsigned first = 0, next = 0; ok && first < plan->goal_count; first = next) {
         while (next < plan->goal_count && plan->goals[next].group == plan->goals[first].group)
@@ -276,14 +316,18 @@ bool planned_await(struct remote *r, const struct planned *p)
 bool planned_apply(struct remote *r, struct planned *p)
 {
     const struct plan *plan = &p->plan;
+    bool has_started = false;
 
+    p->indexes = arena_alloc(r->arena, (plan->step_count + 1) * sizeof *p->indexes);
     for (p->steps_done = 0; p->steps_done < plan->step_count; p->steps_done++) {
         const struct step *step = &plan->steps[p->steps_done];
         unsigned turn_before = p->steps_done > 0 ? step[-1].turn : 0;
 
-        if ((step->turn != turn_before && !await_turn(r, plan, step->turn)) ||
+        if ((step->turn != turn_before && !await_turn(r, p)) ||
+            (step_is_start(step) && !has_started && !await_earlier_stops(r, p)) ||
             !condition_holds(r, p, step) || !take_step(r, p, step))
             return false;
+        has_started |= step_is_start(step);
     }
     return true;
 }

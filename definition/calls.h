@@ -22,6 +22,28 @@ uint64_t answers_index(const struct cluster_answers *answers);
 /* (apply.c) */
 bool step_is_start(const struct step *step);
 bool step_is_stop(const struct step *step);
+/* Sleep for `*pause_ms`, and make the next pause longer. Fails if the time is over. */
+enum { POLL_MS_MIN = 5, POLL_MS_MAX = 250 };
+bool remote_pause(struct remote *r, const char *group, const char *cause, const char *remedy,
+                  long *pause_ms);
+const char *why_remedy(struct arena *a, const char *name);
+
+/* ----------------------------------------------------------- apply_outcome.c */
+
+/* Why a start or stop is not done. The texts are in the remote's arena. */
+struct step_failure {
+    uint32_t code;       /* 0: it is done. */
+    const char *outcome; /* NULL: the cluster has not decided one. */
+    const char *about, *cause, *remedy;
+};
+
+/* Wait for the outcome of step `i`, a start or stop that was taken. A start that stays in the queue
+ * is not waited for, and no failure. */
+bool step_await(struct remote *r, const struct planned *p, unsigned i, struct step_failure *ret);
+/* Fail if a resource that is to be offline may still run after an earlier attempt to stop it. The
+ * plan has no step for that resource, but its starts may rely on the stop. */
+bool earlier_stops_check(struct remote *r, const struct planned *p);
+void step_failure_tell(struct remote *r, const struct step_failure *f);
 
 /* Rehearse the steps, and fill in what comes of them. (rehearsal.c) */
 bool planned_rehearse(struct remote *r, struct planned *p, const struct cluster_answers *answers);

@@ -34,6 +34,7 @@ struct remote {
     void *data;           /* For the three functions. */
     struct arena *arena;  /* Gets all results. */
     uint64_t deadline_ms; /* Waits for operations end by then (clock_boot_ms()); 0: never. */
+    const char *outcome;  /* For `refuse`: how the operation has ended that it tells of, or NULL. */
     bool stale;           /* A node without a majority may answer the reads. */
 };
 
@@ -56,6 +57,7 @@ struct planned {
     struct value foreseen;  /* Private to warnings.c. */
     bool is_rehearsed;     /* false: not all steps could be rehearsed. */
     unsigned steps_done;
+    uint64_t *indexes;                /* Of the commands of the steps that are done. */
     struct expectation *expectations; /* Private to condition.c. */
     unsigned expectation_count;
 };
@@ -72,7 +74,7 @@ bool planned_read(struct remote *r, struct planned *p, const char *text, size_t 
 bool planned_make(struct remote *r, struct planned *p, bool deletes);
 /* Take the steps. Returns when the last operations have begun. A step is refused if somebody else
  * has changed its object since the plan was made; a start or stop also if somebody else has started
- * or stopped its group. */
+ * or stopped its group. No step follows a stop whose outcome is not done. */
 bool planned_apply(struct remote *r, struct planned *p);
 /* Note that the caller itself has changed the object of `about`, and so its group, by the command
  * `index`, so that this change refuses no step. */

@@ -3,7 +3,7 @@
  * Include <windows.h> first. Functions that return DWORD return an error code; do not ask
  * GetLastError() after them. All other functions return NULL (for a handle), FALSE (for BOOL) or -1
  * (for a state, ...StateUnknown) on failure, and GetLastError() gives the reason. ERROR_IO_PENDING
- * (997) means that a change was accepted and is going on: read the state to see how it ends.
+ * (997) means that a change was accepted and is going on: clusapi_outcome.h tells how it ends.
  *
  * Any handle may be used by any number of threads at once. If the node that a call talks to dies,
  * or the leader changes, the call is repeated for up to 30 s; the change is made only once.
@@ -48,6 +48,7 @@ extern "C" {
 #include "clusapi_left_out.h"
 #include "clusapi_network.h"
 #include "clusapi_notify.h"
+#include "clusapi_outcome.h"
 #include "clusapi_registry.h"
 
 /* ------------------------------------------------------------------ cluster */
@@ -153,8 +154,8 @@ CLUSTER_GROUP_STATE WINAPI GetClusterGroupState(_In_ HGROUP hGroup,
                                                 _Inout_opt_ LPDWORD lpcchNodeName);
 
 /* If hDestinationNode is NULL, OnlineClusterGroup leaves the group on its node, and
- * MoveClusterGroup moves it to the best one. These three return 0 if they are done within a
- * second, else ERROR_IO_PENDING. */
+ * MoveClusterGroup moves it to the best one. If the group has its new state within a second,
+ * these three return the code of the outcome (0: done), else ERROR_IO_PENDING. */
 DWORD WINAPI OnlineClusterGroup(_In_ HGROUP hGroup, _In_opt_ HNODE hDestinationNode);
 DWORD WINAPI OfflineClusterGroup(_In_ HGROUP hGroup);
 DWORD WINAPI MoveClusterGroup(_In_ HGROUP hGroup, _In_opt_ HNODE hDestinationNode);
@@ -163,7 +164,8 @@ DWORD WINAPI MoveClusterGroup(_In_ HGROUP hGroup, _In_opt_ HNODE hDestinationNod
 /* lpInBuffer is NULL with a length of 0, or a property list (clusapi_proplist.h) that every
  * resource of the group receives. The list is checked before anything is sent; a bad one gives
  * ERROR_INVALID_DATA or ERROR_INVALID_PARAMETER. With CLUSAPI_GROUP_ONLINE_SYNCHRONOUS the call
- * returns when the attempt has ended: 0, ERROR_RESOURCE_FAILED, or ERROR_GROUP_NOT_ONLINE.
+ * returns when the attempt has ended: 0, ERROR_RESOURCE_FAILED, or ERROR_GROUP_NOT_ONLINE
+ * if it was cancelled or aborted.
  * An operation that has to wait in the queue gives ERROR_CLUSTER_GROUP_QUEUED (5959).
  * Unlike Windows: a malformed input buffer is refused at once, before anything changes. */
 DWORD WINAPI OnlineClusterGroupEx(_In_ HGROUP hGroup, _In_opt_ HNODE hDestinationNode,

@@ -58,15 +58,22 @@ static void view_operation_of(const struct view *v, const struct group *g, const
     write_operation(v, g, op, s);
 }
 
-void view_operation(const struct view *v, const struct group *g, const struct operation *op,
-                    struct sink *s)
+void view_open_call(const struct view *v, const struct group *g, const struct operation *op,
+                    bool watched, struct sink *s)
 {
-    sink_map(s, OPERATION_PAIRS + 4);
+    sink_map(s, OPERATION_PAIRS + 5);
     sink_kv_bool(s, "ended", false);
+    sink_kv_bool(s, "watched", watched);
     sink_kv_str(s, "group", g != NULL ? g->name : "");
     sink_kv_str(s, "state", g != NULL ? group_state_name(g->state) : "");
     sink_kv_str(s, "owner", view_node_name(v, g != NULL ? g->owner : op->source));
     write_operation(v, g, op, s);
+}
+
+void view_operation(const struct view *v, const struct group *g, const struct operation *op,
+                    struct sink *s)
+{
+    view_open_call(v, g, op, false, s);
 }
 
 void view_operations(const struct view *v, struct sink *s)

@@ -7,6 +7,11 @@ static bool is_drain(const struct outcome *o)
     return o->call == COMMAND_NODE_PAUSE;
 }
 
+static const char *kind_of(const struct outcome *o)
+{
+    return is_drain(o) ? "drain" : operation_kind_name(outcome_operation_kind(o));
+}
+
 static const char *name_of_node(const struct view *v, uint32_t id)
 {
     const char *name = view_node_name(v, id);
@@ -61,7 +66,7 @@ static const char *miss_in_words(const struct view *v, const struct outcome *o, 
 static const char *call_in_words(const struct view *v, const struct outcome *o, struct arena *a)
 {
     const struct resource *r = cluster_resource(v->cluster, o->resource);
-    const char *call = is_drain(o) ? "drain" : operation_kind_name(outcome_operation_kind(o));
+    const char *call = kind_of(o);
 
     if (r != NULL)
         return arena_printf(a, "The %s of resource %s", call, r->name);
@@ -96,7 +101,7 @@ void view_outcome_reason(const struct view *v, const struct outcome_fault *f, co
 
     sink_kv_str(s, "fault", fault_kind_name(f->kind));
     sink_kv_str(s, "resource", f->resource != NULL ? f->resource : "");
-    sink_kv_str(s, "node", node != NULL ? node : "");
+    sink_kv_str(s, "fault_node", node != NULL ? node : "");
     sink_kv_str(s, "text", f->text != NULL ? f->text : "");
     sink_kv_str(s, "message", message);
 }
@@ -107,8 +112,9 @@ static void view_decided(const struct view *v, const struct outcome *o, struct s
     struct phrase phrase;
     struct arena a = {0};
 
-    sink_map(s, 13 + VIEW_OUTCOME_REASON_PAIRS);
+    sink_map(s, 14 + VIEW_OUTCOME_REASON_PAIRS);
     sink_kv_uint(s, "id", o->id);
+    sink_kv_str(s, "kind", kind_of(o));
     sink_kv_bool(s, "ended", true);
     sink_kv_str(s, "outcome", outcome_result_name(o->result));
     sink_kv_uint(s, "code", o->code);
@@ -147,7 +153,7 @@ static void view_open(const struct view *v, const struct outcome *o, struct sink
     else if (g != NULL && g->operation.id == o->id)
         view_operation(v, g, &g->operation, s);
     else
-        view_operation(v, g, &ended, s);
+        view_open_call(v, g, &ended, o->ended_ms != 0, s);
 }
 
 void view_outcome(const struct view *v, const struct outcome *o, struct sink *s)

@@ -61,6 +61,9 @@ bool view_group_may_still_run(const struct view *v, const struct group *g);
  * the operations of all groups. */
 void view_operation(const struct view *v, const struct group *g, const struct operation *op,
                     struct sink *s);
+/* Show a call as view_operation() does. `watched`: its outcome only waits for a proof. */
+void view_open_call(const struct view *v, const struct group *g, const struct operation *op,
+                    bool watched, struct sink *s);
 void view_operations(const struct view *v, struct sink *s);
 /* Write the outcome of a call, open or decided. */
 void view_outcome(const struct view *v, const struct outcome *o, struct sink *s);

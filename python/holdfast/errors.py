@@ -39,3 +39,4 @@ class OperationFailed(Error):
     """An operation has not ended as it was asked to. `ended` is its group, resource or node."""
 
     ended: dict[str, Any]
+    outcome: str = "failed"  # Or "cancelled", or "aborted".

@@ -1,93 +1,39 @@
 """Waiting for the end of what a changing call has begun. Core: see steps.py."""
 
-from typing import Any
-
 from .codes import Code
 from .errors import Error, OperationFailed
 from .family import Answer
 from .session import Session
 from .steps import Sleep, Steps, now
-
-Object = dict[str, Any]
+from .waiting_old import WANTED, Object, judge_by_state
 
 POLL_S = 0.075
-# The state in which an operation is to leave its group or resource; None: any but Failed.
-WANTED = {"group.online": "Online", "group.offline": "Offline", "group.move": None,
-          "resource.online": "Online", "resource.offline": "Offline", "resource.restart": "Online"}
+WATCHED_S_MAX = 5.0  # A time-out does not count the time for which a service must stay Online.
 
 
-def _is_under_way(session: Session, answer: Answer) -> Steps[bool]:
-    if answer.get("code") not in (Code.ERROR_IO_PENDING, Code.ERROR_CLUSTER_GROUP_QUEUED):
-        return False
+def _read_outcome(session: Session, answer: Answer) -> Steps[Object | None]:
+    """Returns None if the node has no outcome of the call: it runs 0.1.0, or no longer keeps it."""
     try:
-        yield from session.call("operation.get", {"id": answer["index"]})
+        op: Object = yield from session.call("operation.get",
+                                             {"id": answer["index"], "ended": True})
     except Error as error:
-        if error.code != Code.ERROR_NOT_FOUND:
+        if error.code not in (Code.ERROR_NOT_FOUND, Code.ERROR_INVALID_PARAMETER):
             raise
-        return False
-    return True
+        return None
+    if "ended" not in op or (answer.method == "node.pause" and op["group"]):
+        return None
+    # Without `kind` the answer comes from events, which show a failure but not what was asked.
+    return op if "kind" in op or ("message" in op and op["code"]) else None
 
 
-def _is_on_its_way(group: Object) -> bool:
-    return bool(group["state"] == "Pending" or group["recovers"])
-
-
-def _is_at_rest(group: Object, wanted: str | None) -> bool:
-    """A resource may be pending even if its group is Failed."""
-    return not (_is_on_its_way(group)
-                or (wanted == "Offline" and group["may_still_run"])
-                or any(r["state"].endswith("Pending") and not r["waits_turn"]
-                       for r in group["resources"]))
-
-
-def _failure(code: int, message: str, ended: Object) -> OperationFailed:
-    error = OperationFailed(code, message)
-    error.ended = ended
-    return error
-
-
-def _judge(answer: Answer, ended: Object, resources: list[Object]) -> Object:
-    wanted = WANTED[answer.method]
-    # A resource that cannot be stopped stays Online, which a restart or a move would pass for.
-    stayed = [r for r in resources
-              if r["cause"] == "stayed-online" and r["operation"] >= answer["index"]]
-    is_there = answer.node is None or answer.node.lower() == (ended["owner"] or "").lower()
-    is_well = ended["state"] == wanted if wanted else ended["state"] != "Failed"
-    if is_there and is_well and not stayed:
+def _report(session: Session, answer: Answer, outcome: Object) -> Steps[Object]:
+    noun = answer.method.partition(".")[0]
+    ended: Object = yield from session.call(f"{noun}.get", {"name": answer.name})
+    if outcome["outcome"] == "done":
         return ended
-    message = f"{answer.method} has left {ended['name']} {ended['state']} on {ended['owner']}"
-    for resource in stayed + [r for r in resources if r["state"] == "Failed"]:
-        raise _failure(resource["code"] or Code.ERROR_RESOURCE_FAILED,
-                       f"{message}: resource {resource['name']}: {resource['text']}", ended)
-    raise _failure(Code.ERROR_RESOURCE_FAILED, message, ended)
-
-
-def _look_at_drain(session: Session, answer: Answer) -> Steps[Object | None]:
-    node: Object = yield from session.call("node.get", {"name": answer.name})
-    if "drain-failed" in node["status"]:
-        raise _failure(Code.ERROR_RESOURCE_FAILED, f"the drain of {node['name']} has failed", node)
-    if "drain-completed" not in node["status"]:
-        return None if "drain-in-progress" in node["status"] else node
-    # The drain is completed once the groups have left. They may still be starting elsewhere.
-    why = yield from session.call("why.get", {"name": answer.name, "kind": "node"})
-    moved = (group for group in why["groups"] if group["owner"] != node["name"])
-    return None if any(map(_is_on_its_way, moved)) else node
-
-
-def _look_at_operation(session: Session, answer: Answer) -> Steps[Object | None]:
-    if (yield from _is_under_way(session, answer)):
-        return None
-    wanted = WANTED[answer.method]
-    if answer.method.startswith("group."):
-        group = yield from session.call("group.get", {"name": answer.name})
-        return _judge(answer, group, group["resources"]) if _is_at_rest(group, wanted) else None
-    # Resources that depend on this one stop and start with it, so the whole group counts.
-    resource = yield from session.call("resource.get", {"name": answer.name})
-    group = yield from session.call("group.get", {"name": resource["group"]})
-    if not _is_at_rest(group, wanted):
-        return None
-    resource = yield from session.call("resource.get", {"name": answer.name})
-    return _judge(answer, resource, [resource, *group["resources"]])
+    error = OperationFailed(outcome["code"], outcome["message"])
+    error.ended, error.outcome = ended, outcome["outcome"]
+    raise error
 
 
 def wait(session: Session, answer: Answer, timeout: float | None) -> Steps[Object]:
@@ -96,10 +42,13 @@ def wait(session: Session, answer: Answer, timeout: float | None) -> Steps[Objec
                         "a plain dict does not tell what was asked")
     if answer.method not in WANTED and answer.method != "node.pause":
         raise ValueError(f"wait() takes the answer of node.pause, {', '.join(WANTED)}")
-    look = _look_at_operation if answer.method in WANTED else _look_at_drain
     deadline = float("inf") if timeout is None else now() + timeout
-    while (ended := (yield from look(session, answer))) is None:
-        if now() >= deadline:
+    while True:
+        op = yield from _read_outcome(session, answer)
+        if op is not None and op["ended"]:
+            return (yield from _report(session, answer, op))
+        if op is None and (ended := (yield from judge_by_state(session, answer))) is not None:
+            return ended
+        if now() >= deadline + (WATCHED_S_MAX if timeout and op and op.get("watched") else 0):
             raise Error(Code.ERROR_TIMEOUT, f"{answer.method} of {answer.name} goes on")
         yield Sleep(POLL_S)
-    return ended

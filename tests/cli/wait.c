@@ -42,6 +42,32 @@ static void tell(const struct fake_request *request, struct fake_answer *answer,
     answer->json = story->looks[i];
 }
 
+/* A node that knows outcomes. The group is Offline; operation.get goes through `looks`. */
+static void tell_outcome(const struct fake_request *request, struct fake_answer *answer, void *data)
+{
+    tell(request, answer, data);
+    if (strcmp(request->method, "group.get") == 0)
+        answer->json = ENDED("Offline", "n1");
+}
+
+Test(wait, the_outcome_counts_and_not_the_state)
+{
+    struct story story = {
+        {"{\"ended\":false}",
+         "{\"ended\":true,\"kind\":\"offline\",\"outcome\":\"failed\",\"code\":1067,"
+         "\"fault\":\"stop-cut-short\",\"message\":\"It was killed.\"}"},
+        997};
+    struct fake *f = fake_start(tell_outcome, &story);
+    struct run r = RUN(f, "group", "offline", "g", "--wait");
+
+    cr_expect_eq(r.status, CLI_FAILED);
+    cr_expect(strstr(r.err, "It was killed. It is Offline on n1"), "%s", r.err);
+    cr_expect(strstr(r.err, "(1067 "), "%s", r.err);
+    run_release(&r);
+    fake_stop(f);
+}
+
+/* The nodes of the other tests have no outcomes, like those of 0.1.0. */
 Test(wait, without_it_an_accepted_call_is_done)
 {
     struct story story = {{PENDING}, 997};

@@ -371,7 +371,7 @@ def test_waiting_tells_of_a_start_that_fails(site):
     text = """[group.f]\nstate = "online"
         resource.f = {type = "dummy", FailOnline = 1, RestartAction = "none"}"""
     out = site.run("apply", "-", "--wait", status=1, text=text)
-    assert "group f: all is set, but it is Failed and not Online" in out
+    assert "The online of group f failed: resource f failed" in out
 
     mended = text.replace("FailOnline = 1, ", "")
     warning = "! resource f/f is Failed, and apply does not start it: `holdfast group online f`\n"
@@ -443,7 +443,7 @@ def test_a_plan_foresees_starts_that_cannot_succeed_and_waiting_names_all(site):
         "resource u1: it cannot come online: Address 10.0.0.300 i",
         "resource u2: it cannot come online: property CommandLine"]
     out = site.run("apply", "-", "--wait", text=text, status=1)
-    assert "group u1: all is set, but it is Failed" in out and "not as defined: u2 " in out, out
+    assert "The online of group u1 failed" in out and "not as defined: u2 " in out, out
     assert out.count("it cannot come online") == 2
 
 

@@ -92,7 +92,7 @@ def test_an_operation_that_has_ended_is_told_of():
         make(c, "badly", "exec sleep 1000", "User=nobody-there", "RestartAction=0")
         for name, status, state in (("well", 0, "Online"), ("badly", 1, "Failed")):
             begun = c.json("n1", "group", "online", name)["index"]
-            wait_for(lambda n=name, s=state: c.json("n1", "group", "show", n)["state"] == s)
+            assert c.cli("n1", "operation", "wait", str(begun), check=False).returncode == status
             for verb in ("wait", "show"):
                 done = c.cli("n1", "operation", verb, str(begun), check=False)
                 assert done.returncode == status, done

@@ -89,7 +89,8 @@ class Tour(Visitor):
         page = self.page
         page.press("reports", within="#places")
         page.press("Start…")
-        self.confirm("Start reports", "holdfast group online reports", outcome="It has failed")
+        self.confirm("Start reports", "holdfast group online reports",
+                     outcome="The online of group reports failed: resource report-job")
         page.wait_text("1 group has failed", within="#verdict")
         page.press("Its log", within="#care")
         page.wait_text("no template /srv/monthly.tex", within=".log")

@@ -200,7 +200,9 @@ interface Operation {
     cancelled?: boolean;
     wait_text?: string;
     ended?: boolean;
+    watched?: boolean;
     outcome?: string;
+    message?: string;
     end_text?: string;
     ended_ms?: number;
     group?: string;

@@ -14,10 +14,17 @@ import { redraw } from './state.js';
 
 const ASK_EVERY_MS = 400;
 const GOING_ON = [997, 5959];
+const HAS_OUTCOME = /^(group\.(online|offline|move)|resource\.(online|offline|restart))$/;
 
 /** @type {Set<Outcome>} */
 const outcomes = new Set();
 let made = 0;
+
+/** @type {(op: Operation, where: string) => Progress} */
+function notDone({ outcome, message, end_text }, where) {
+    const text = `${ended(message ?? `It has ended as ${outcome}. ${end_text ?? ''}`)} ${where}`;
+    return { mark: outcome === 'failed' ? 'critical' : 'warning', text };
+}
 
 /** @type {(id: number) => Promise<Progress>} */
 async function operationProgress(id) {
@@ -27,29 +34,29 @@ async function operationProgress(id) {
 
     if (!op.ended && op.cancelled)
         return { mark: 'busy', text: 'It was cancelled, and is being undone…' };
+    if (op.watched)
+        return { mark: 'busy', text: 'Started. Checking that it stays online…' };
     if (!op.ended)
         return { mark: 'busy', text: op.queued ? `It waits: ${op.wait_text}` : 'Under way…' };
     if (op.outcome === 'done')
         return { mark: 'ok', text: `Done: ${where}`, group: op.group, doneMs: op.ended_ms };
-    if (op.outcome === 'failed')
-        return { mark: 'critical', text: `It has failed: ${ended(op.end_text)} ${where}` };
-    const why = op.outcome === 'cancelled' ? '' : `: ${op.end_text}`;
-    return { mark: 'warning', text: `It was ${op.outcome}${why}. ${where}` };
+    return notDone(op, where);
 }
 
-/** @type {(name: string) => Promise<Progress>} */
-async function drainProgress(name) {
+/** @type {(id: number, name: string) => Promise<Progress>} */
+async function drainProgress(id, name) {
+    /** @type {Operation} */
+    const op = await request('GET', path`/operations/${id}`);
     /** @type {ClusterNode} */
-    const { drain, groups } = await request('GET', path`/nodes/${name}`);
+    const { groups } = await request('GET', path`/nodes/${name}`);
     const left = `${counted(groups ?? 0, 'group')} left on ${name}`;
 
-    if (drain === 'in-progress')
+    if (!op.ended)
         return { mark: 'busy', text: `Under way: ${left}` };
-    if (drain === 'completed') {
-        const text = `Done: ${name} is drained. Resume it when the work is over`;
-        return { mark: 'ok', text, drained: name };
-    }
-    return { mark: 'critical', text: `The drain has not succeeded: ${left}` };
+    if (op.outcome !== 'done')
+        return notDone(op, left);
+    const text = `Done: ${name} is drained. Resume it when the work is over`;
+    return { mark: 'ok', text, drained: name };
 }
 
 /** @type {(name: string) => Promise<Progress>} */
@@ -69,7 +76,9 @@ async function progress({ method, params }, { code, index }) {
     if (method === 'fence.node')
         return fencingProgress(params.name);
     if (params.drain)
-        return drainProgress(params.name);
+        return drainProgress(index, params.name);
+    if (HAS_OUTCOME.test(method))
+        return operationProgress(index);
     if (GOING_ON.includes(code) && !method.startsWith('node.') && method !== 'group.cancel')
         return operationProgress(index);
     return { mark: 'ok', text: 'Done' };

@@ -1,19 +1,22 @@
 /* GET /operations/{id}: an operation while it runs and after its end, and the wait for that end.
  *
- * The daemon knows operations of groups only. A drain is many of them, of which only the first have
- * the id of the call, and between which none may be running. So its state is read from its node. */
+ * A daemon that no longer has the outcome of a drain knows only its moves, of which only the first
+ * have the id of the call. The drain's state is then read from its node. */
 #include <time.h>
 
 #include "base/clock.h"
 #include "base/error.h"
 #include "base/measure.h"
+#include "net/outcome.h"
 #include "web/changes.h"
 #include "web/rest/request.h"
 
 enum {
     WAIT_MS_MAX = 60000,
     PAUSE_MS = 20,
-    LOOK_MS = 1000, /* How often a waiter looks whether its caller is still there. */
+    /* An outcome may be decided without an event, so a waiter asks at least this often. */
+    LOOK_MS = 1000,
+    WATCHED_LOOK_MS = 100,
     EVENTS_KEPT_MAX = 10000,
 };
 
@@ -123,6 +126,24 @@ static struct value drain_document(struct arena *a, const struct drain *d)
     return op;
 }
 
+/* Get the daemon's answer about a drain in the form that drains have here. */
+static struct value drain_from_outcome(struct arena *a, const struct value *outcome)
+{
+    static const char *const kept[] = {"watched",    "code",     "ended_ms", "decided_ms", "fault",
+                                       "fault_node", "resource", "text",     "message"};
+    struct drain d = {.id = value_number(outcome, "id"),
+                      .node = tree_text_at(outcome, "owner"),
+                      .since_ms = value_number(outcome, "since_ms"),
+                      .by = tree_find(outcome, "by")};
+
+    value_get_str(outcome, "outcome", SIZE_MAX, &d.outcome);
+    struct value op = drain_document(a, &d);
+    for (size_t i = 0; i < sizeof kept / sizeof kept[0]; i++)
+        if (value_get(outcome, kept[i]) != NULL)
+            tree_put(a, &op, kept[i], tree_find(outcome, kept[i]));
+    return op;
+}
+
 /* Return whether `op`, an answer to operation.get, is known to be no part of a drain. */
 static bool is_of_one_group(const struct value *op)
 {
@@ -138,6 +159,10 @@ static uint32_t operation_read(struct rest *r, struct arena *a, struct value *re
     uint32_t found = rest_try(r, "operation.get", &r->params, a, &op);
     uint32_t code = found == ERROR_NOT_FOUND ? 0 : found;
 
+    if (found == 0 && outcome_is_of_drain(op)) {
+        *ret = drain_from_outcome(a, op);
+        return 0;
+    }
     if (code == 0 && d.id != 0 && d.id <= INT64_MAX && (found != 0 || !is_of_one_group(op))) {
         code = drain_from_events(r, a, &d);
         if (code == 0 && d.node == NULL)
@@ -168,23 +193,20 @@ static bool read_wait(struct rest *r, int64_t *ret_ms)
     return true;
 }
 
-/* Wait for a change after `seen`, at most until `until_ms`. Returns false if this process is to
- * end, or the request has been answered. */
-static bool await_change(struct rest *r, struct change *seen, uint64_t until_ms)
+/* Wait for a change after `seen`, at most for `ms` and until `until_ms`. Returns false if this
+ * process is to end, or the request has been answered. */
+static bool await_change(struct rest *r, struct change *seen, unsigned ms, uint64_t until_ms)
 {
-    uint64_t serial = seen->serial;
+    uint64_t now_ms = clock_boot_ms();
 
-    for (uint64_t now_ms; seen->serial == serial && (now_ms = clock_boot_ms()) < until_ms;) {
-        unsigned ms = until_ms - now_ms < LOOK_MS ? (unsigned)(until_ms - now_ms) : LOOK_MS;
-
-        if (!http_may_wait(r->x))
-            return false;
-        /* A large failover is thousands of changes in a second, and one look does for many. */
-        nanosleep(&(struct timespec){.tv_nsec = PAUSE_MS * 1000000L}, NULL);
-        if (!changes_wait(r->x->web->changes, ms, seen))
-            return false;
-    }
-    return true;
+    if (now_ms >= until_ms)
+        return true;
+    if (!http_may_wait(r->x))
+        return false;
+    /* A large failover is thousands of changes in a second, and one look does for many. */
+    nanosleep(&(struct timespec){.tv_nsec = PAUSE_MS * 1000000L}, NULL);
+    return changes_wait(r->x->web->changes,
+                        until_ms - now_ms < ms ? (unsigned)(until_ms - now_ms) : ms, seen);
 }
 
 void rest_operation(struct rest *r)
@@ -201,13 +223,14 @@ void rest_operation(struct rest *r)
         struct arena a = {0}; /* A wait may see hundreds of answers. */
         struct value op = TREE_NIL;
         uint32_t code = operation_read(r, &a, &op);
+        unsigned ms = value_is_true(&op, "watched") ? WATCHED_LOOK_MS : LOOK_MS;
 
         if (code != 0)
             rest_refusal(r, code);
         else if (value_is_true(&op, "ended") || clock_boot_ms() >= until_ms)
             http_answer_json(r->x, 200, &op);
         arena_release(&a);
-        if (r->x->status == 0 && !await_change(r, &seen, until_ms))
+        if (r->x->status == 0 && !await_change(r, &seen, ms, until_ms))
             until_ms = 0;
     }
 }

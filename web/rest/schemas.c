@@ -100,9 +100,9 @@ const struct schema schemas[] = {
     {"Operation",
      "What a group or a drain is doing, or, once it has `ended`, its `outcome`. A drain has "
      "`node`, and no `group`.",
-     "id,since_ms:int by:Author? ~ended,queued,returning,cancelled:bool "
-     "~outcome:done|failed|cancelled|aborted ~code,ended_ms,flags:int "
-     "~kind,group,node,state,cause,end_cause:text "
+     "id,since_ms:int by:Author? ~ended,watched,queued,returning,cancelled:bool "
+     "~outcome:done|failed|cancelled|aborted ~code,ended_ms,decided_ms,flags:int "
+     "~kind,group,node,state,cause,end_cause,fault,fault_node,text,message:text "
      "~owner,target,source,resource,cause_text,wait,wait_text,end_text:text?"},
     {"Event", "A change of state. Numbers have no gaps, and are equal on all nodes.",
      "number:int " EVENT_FIELDS},

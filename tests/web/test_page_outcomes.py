@@ -1,0 +1,161 @@
+"""Each way in which a call can end goes through every client, and all report the same outcome.
+Each client makes the call itself, for a group of its own on n1 that has the client's name."""
+
+import concurrent.futures
+import json
+import os
+import signal
+import subprocess
+import sys
+
+import pytest
+
+from browser import Browser
+from console import WebCluster
+from harness import BIN, TOP, Client, wait_for
+from test_clusapi_programs import compile_program
+
+sys.path.insert(0, str(TOP / "python"))
+
+import holdfast  # noqa: E402
+
+# A stop says that it has begun, and then waits for the file `open`.
+SCRIPT = """#!/bin/sh
+cd {folder}; r=$HOLDFAST_RESOURCE
+case $1 in
+online) touch $r.up ;;
+offline)
+    touch $r.stops
+    until test -e open; do sleep 0.1; done
+    test -e refuses && exit 75
+    rm $r.up ;;
+terminate) rm -f $r.up ;;
+*) test -e $r.up ;;
+esac
+"""
+
+
+def told_by(done):
+    if done.returncode == 0:
+        return "done", 0
+    said = json.loads(done.stderr.splitlines()[-1])
+    return said["outcome"], said["error"]
+
+
+def command(c, verb):
+    return told_by(c.cli("n2", "group", verb, "command", "--wait", "--json", check=False))
+
+
+def afterwards(c, verb):
+    """`operation wait` tells the same while the call runs and after its end."""
+    words = ("operation", "wait", str(c.json("n2", "group", verb, "afterwards")["index"]), "--json")
+    first, again = c.cli("n2", *words, check=False), c.cli("n3", *words, check=False)
+    said = json.loads(again.stdout)
+    assert first.returncode == again.returncode == (said["code"] != 0)
+    return said["outcome"], said["code"]
+
+
+def apply(c, verb):
+    other = "online" if verb == "offline" else "offline"
+    text = c.cli("n2", "export", "apply").stdout
+    (c.dir / "toml").write_text(text.replace(f'"{other}"', f'"{verb}"'))
+    return told_by(c.cli("n2", "apply", str(c.dir / "toml"), "--wait", "--json", check=False))
+
+
+def rest(c, verb):
+    location = c.web("n2").post(f"/api/v1/groups/rest/{verb}").headers["Location"]
+    end = wait_for(lambda: (o := c.web("n2").get(f"{location}?wait=5s").json).get("ended") and o,
+                   120)
+    return end["outcome"], end["code"]
+
+
+def python(c, verb):
+    with holdfast.Cluster(str(c.socket("n2"))) as cluster:
+        try:
+            cluster.wait(getattr(cluster.group, verb)("python"), timeout=120)
+        except holdfast.OperationFailed as error:
+            return error.outcome, error.code
+    return "done", 0
+
+
+def library(c, verb):
+    env = dict(os.environ, LD_LIBRARY_PATH=str(BIN), HOLDFAST_SOCKET=str(c.socket("n2")))
+    outcome, code = subprocess.check_output([compile_program("outcome", c.dir), verb, "library"],
+                                            env=env, text=True, timeout=120).split()
+    return outcome, int(code)
+
+
+CLIENTS = [command, afterwards, apply, rest, python, library]
+GROUPS = [client.__name__ for client in CLIENTS] + ["console"]
+ON_THE_PAGE = {"done": ("ok", "Done"), "failed": ("critical", "failed"),
+               "cancelled": ("warning", "was cancelled"), "aborted": ("warning", "was aborted")}
+
+
+def succeed(c):
+    (c.dir / "open").touch()
+
+
+def refuse(c):
+    (c.dir / "refuses").touch()
+    succeed(c)
+
+
+def cancel(c):
+    for group in GROUPS:
+        c.cli("n2", "group", "cancel", group)
+    succeed(c)
+
+
+def kill_monitor(c):
+    os.kill(int((c.dir / "n1" / "monitor.pid").read_text()), signal.SIGKILL)
+
+
+def kill_owner(c):
+    c.script("kill", "n1")
+
+
+def make_groups(c, verb):
+    script = c.dir / "script"
+    script.write_text(SCRIPT.format(folder=c.dir))
+    script.chmod(0o755)
+    client = Client(c)
+    for group in GROUPS:
+        c.cli("n2", "group", "create", group)
+        if verb == "online":  # The service is Online at once, and then dies.
+            c.cli("n2", "resource", "create", f"{group}/{group}-r", "--type", "process",
+                  "CommandLine=sleep 0.2; exit 1", "RestartAction=0")
+        else:
+            c.cli("n2", "resource", "create", f"{group}/{group}-r", "--type", "script",
+                  f"ScriptFilepath={script}", "StopTimeout=120s", "TerminateBudget=0")
+            c.cli("n2", "group", "online", group, "--node", "n1")
+            client.wait_group(group, "Online")
+    client.close()
+
+
+@pytest.mark.parametrize(("verb", "event", "outcome"), [
+    pytest.param("offline", succeed, "done", id="success"),
+    pytest.param("offline", refuse, "failed", id="refused-stop"),
+    pytest.param("online", None, "failed", id="service-dies"),
+    pytest.param("offline", cancel, "cancelled", id="cancel"),
+    pytest.param("offline", kill_monitor, "failed", id="cut-short-stop"),
+    pytest.param("offline", kill_owner, "aborted", id="lost-owner"),
+])
+def test_all_clients_report_the_same_outcome(verb, event, outcome):
+    with (concurrent.futures.ThreadPoolExecutor(len(CLIENTS)) as pool,
+          WebCluster(secured=False) as c, Browser() as page):
+        make_groups(c, verb)
+        button = "Start" if verb == "online" else "Stop"
+        page.open(c.web("n2"))
+        page.press("console", within="#places")
+        page.press(f"{button}…")
+        page.press(f"{button} console")
+        calls = {client.__name__: pool.submit(client, c, verb) for client in CLIENTS}
+        if event is not None:
+            wait_for(lambda: all((c.dir / f"{group}-r.stops").exists() for group in GROUPS), 90)
+            event(c)
+        told = {name: call.result() for name, call in calls.items()}
+        assert told == dict.fromkeys(calls, (outcome, told["rest"][1]))
+        mark, words = ON_THE_PAGE[outcome]
+        page.wait_text(words, within=f".outcome[data-mark={mark}]")
+        (c.dir / "refuses").unlink(missing_ok=True)
+        succeed(c)
