@@ -76,7 +76,9 @@ void executor_tell_instructions(struct executor *x, struct local *l, const struc
 void executor_order_online(struct executor *x, struct local *l, const struct resource *r)
 {
     const struct operation *op = &r->group->operation;
-    bool runs = operation_runs(op); /* A queued operation's instructions do not apply yet. */
+    /* A queued operation's instructions do not apply yet, and a failover has them only for stops.
+     */
+    bool runs = operation_runs(op) && op->kind != OPERATION_FAILOVER;
     struct bytes properties = BYTES_INIT;
 
     write_properties(r, &properties);
@@ -139,7 +141,7 @@ void executor_order_offline(struct executor *x, struct local *l, const struct re
     struct monitor_stop stop = {.next = r->operation, .may_stay = resource_may_stay(r)};
     struct address address;
 
-    if (operation_runs(op)) { /* A queued operation's instructions do not apply yet. */
+    if (resource_stop_is_instructed(r)) {
         stop.instructions = op->instructions;
         stop.instructions_len = op->instructions_len;
     }

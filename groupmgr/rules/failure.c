@@ -168,6 +168,38 @@ static void verdict_record(struct cluster *c, struct resource_record *r, enum ca
     resource_note(c, r, verdict);
 }
 
+bool resource_stops_on_request(const struct resource_record *r)
+{
+    return (r->plan & PLAN_STOP) != 0 &&
+           (r->plan_cause == CAUSE_REQUESTED_OFFLINE || r->plan_cause == CAUSE_REQUESTED_RESTART);
+}
+
+/* Begin a failover. If it replaces the offline or restart of a resource, the stops of that call
+ * keep their cause, and with it their instructions (next_stop.h). */
+static void failover_begin(struct cluster *c, struct group_record *g, const struct decision *d)
+{
+    struct operation *op = &g->group.operation;
+    const struct operation call = *op;
+
+    if (c->level < KEPT_INSTRUCTIONS_LEVEL || call.resource == 0 || call.instructions_len == 0) {
+        transfer_begin(c, g, OPERATION_FAILOVER, d, CAUSE_FAILOVER);
+        return;
+    }
+    bool *requested = xcalloc(g->group.resource_count, sizeof *requested);
+
+    for (unsigned i = 0; i < g->group.resource_count; i++)
+        requested[i] = resource_stops_on_request(resource_record(g->group.resources[i]));
+    op->instructions = NULL;
+    op->instructions_len = 0;
+    transfer_begin(c, g, OPERATION_FAILOVER, d, CAUSE_FAILOVER);
+    op->instructions = call.instructions;
+    op->instructions_len = call.instructions_len;
+    for (unsigned i = 0; i < g->group.resource_count; i++)
+        if (requested[i])
+            plan_set(c, resource_record(g->group.resources[i]), PLAN_STOP, call.cause);
+    free(requested);
+}
+
 static enum cause fail_over(struct cluster *c, struct group_record *g)
 {
     struct question q = {.not_this = g->owner, .next = true};
@@ -180,7 +212,7 @@ static enum cause fail_over(struct cluster *c, struct group_record *g)
         return CAUSE_NO_OTHER_NODE;
     taken = failover_take(c, &g->group);
     assert(taken);
-    transfer_begin(c, g, OPERATION_FAILOVER, &d, CAUSE_FAILOVER);
+    failover_begin(c, g, &d);
     return CAUSE_FAILOVER;
 }
 
@@ -193,7 +225,7 @@ static enum cause owner_leave(struct cluster *c, struct group_record *g)
 
     if (placement_choose(c, g, &q, &d) == NULL)
         return CAUSE_NO_OTHER_NODE;
-    transfer_begin(c, g, OPERATION_FAILOVER, &d, CAUSE_FAILOVER);
+    failover_begin(c, g, &d);
     return CAUSE_FAILOVER;
 }
 

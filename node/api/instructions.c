@@ -54,6 +54,8 @@ static void warn_not_taken(struct building *b, const struct group *g)
     struct proplist_property one;
     struct proplist p;
     unsigned count = 0;
+    bool forced = b->cmd.kind == COMMAND_RESOURCE_OFFLINE &&
+                  (b->cmd.operate.flags & RESOURCE_OFFLINE_FORCE_WITH_TERMINATION) != 0;
 
     if (proplist_open(list->data, list->len, PROPLIST_UTF16, &p) != 0)
         return;
@@ -62,7 +64,8 @@ static void warn_not_taken(struct building *b, const struct group *g)
 
         if (!name_is_valid(name))
             name = "?";
-        why = why_not_taken(g, name, &b->arena);
+        why =
+            forced ? "a forced offline terminates the resource" : why_not_taken(g, name, &b->arena);
         if (why != NULL && count++ < TOLD_MAX)
             build_warn(b,
                        arena_printf(&b->arena, "the instruction \"%s\" is ignored: %s", name, why));

@@ -140,6 +140,32 @@ def test_a_stop_that_ends_with_its_monitor_says_so() -> None:
         wait_for(lambda: "killed before it had stopped in order" in c.cli("n1", "events").stdout)
 
 
+@pytest.mark.parametrize("restarts", [0, 1])
+def test_a_failure_in_the_group_neither_drops_nor_spreads_an_instruction(restarts: int) -> None:
+    """`base` fails during an offline of `guest`. It is restarted, or the group fails over."""
+    with Cluster(2, lease_ms=ROOMY_LEASE_MS) as c:
+        make(c)
+        c.cli("n1", "resource", "create", "g/base", "--type", "dummy",
+              f"RestartThreshold={restarts}")
+        c.cli("n1", "resource", "create", "g/other", "--type", "script",
+              f"ScriptFilepath={c.dir}/script")
+        c.cli("n1", "resource", "depend", "other", "--on", "base")
+        c.cli("n1", "group", "online", "g", "--wait")
+        c.cli("n1", "resource", "offline", "guest", "--set", "script=save")
+        c.cli("n1", "resource", "fail", "base")
+        wait_for((c.dir / "other.stopped").exists)
+        (c.dir / "front.gate").unlink()
+        wait_for((c.dir / "guest.stopped").exists)
+        assert (told(c, "guest"), told(c, "other")) == (["save"], ["none"])
+
+
+def test_a_forced_offline_warns_that_it_ignores_the_instruction() -> None:
+    with Cluster(1, lease_ms=ROOMY_LEASE_MS) as c:
+        make(c)
+        done = c.cli("n1", "resource", "offline", "guest", "--force", "--set", "script=save")
+        assert 'the instruction "script" is ignored' in done.stderr
+
+
 FULL_RUN = """
 mount -t tmpfs -o size=1m tmpfs /run
 trap 'rm -f /run/filler; "$CLUSTER" down --dir "$D/c"' EXIT
