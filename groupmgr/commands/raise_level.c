@@ -51,7 +51,7 @@ void level_enter(struct cluster *c, uint32_t level)
     if (c->level < CALL_UNTIL_LEVEL && level >= CALL_UNTIL_LEVEL)
         sessions_refresh(c);
     if (c->level < KEPT_OUTCOMES_LEVEL && level >= KEPT_OUTCOMES_LEVEL)
-        outcomes_forget(c);
+        outcomes_make_local(c);
     c->level = level;
     changed_all(c);
     DL_FOREACH(c->groups, g)

@@ -2,7 +2,9 @@
 
 #include <stdlib.h>
 
+#include "groupmgr/double_run.h"
 #include "groupmgr/rules/terminate_budget.h"
+#include "groupmgr/rules/transfer.h"
 #include "groupmgr/state/outcome_store.h"
 #include "groupmgr/state/predicates.h"
 #include "groupmgr/state/transition.h"
@@ -24,6 +26,38 @@ static bool asks_online(const struct outcome *o)
 static bool is_drain(const struct outcome *o)
 {
     return o->call == COMMAND_NODE_PAUSE;
+}
+
+static bool is_or_depends_on(struct cluster *c, const struct resource *r, uint64_t id)
+{
+    if (r->id == id)
+        return true;
+    if (resource_record(r)->visit == c->visit)
+        return false;
+    resource_record(r)->visit = c->visit;
+    for (unsigned i = 0; i < r->provider_count; i++)
+        if (is_or_depends_on(c, r->providers[i], id))
+            return true;
+    return false;
+}
+
+/* Return whether `o` is a call for the whole group, for `r`, or for something that `r` depends on.
+ */
+static bool takes_along(const struct outcome *o, const struct resource *r)
+{
+    struct cluster *c = group_record(r->group)->cluster;
+
+    c->visit++;
+    return o->resource == 0 || is_or_depends_on(c, r, o->resource);
+}
+
+/* Return whether the result of `o` depends on the state of `r`. */
+static bool is_about(const struct outcome *o, const struct resource *r)
+{
+    if (o->resource == 0 || o->resource == r->id)
+        return true;
+    return o->call == COMMAND_RESOURCE_RESTART && r->operation >= o->id &&
+           resource_is_wanted(resource_record(r)) && takes_along(o, r);
 }
 
 /* Have `o` looked at before the command ends. */
@@ -69,12 +103,15 @@ static bool drain_has_moved(const struct outcome *o, const struct group *g)
            (g->owner == o->source || g->placement.why.index >= o->id);
 }
 
-/* Return whether the resources of `g` stop because the call wants them to. */
-static bool stops_for_call(const struct outcome_record *o, const struct group *g)
+/* Return whether `r` stops on `node` because the call wants it to. Its group may have another owner
+ * by now, and a failover may have replaced the call's operation. */
+static bool stops_for_call(const struct outcome_record *o, const struct resource *r, uint32_t node)
 {
     if (is_drain(&o->outcome))
-        return g->owner == o->outcome.source;
-    return o->phase == CALL_RUNS && !asks_online(&o->outcome) && !o->forced;
+        return node == o->outcome.source;
+    if (asks_online(&o->outcome))
+        return o->phase == CALL_RUNS && o->stopping && node == o->outcome.owner;
+    return (o->phase == CALL_RUNS || o->stopping) && !o->forced && takes_along(&o->outcome, r);
 }
 
 /* Walk the open outcomes to which a change of `g` matters: those of `g`, then the drain that has
@@ -107,8 +144,7 @@ static void note_start(struct cluster *c, struct outcome_record *o, const struct
                        uint32_t code, const char *text)
 {
     if (code == REPORT_CODE_UNPROVED) {
-        if (!asks_offline(&o->outcome) &&
-            (o->outcome.resource == 0 || o->outcome.resource == r->id))
+        if (!asks_offline(&o->outcome) && is_about(&o->outcome, r))
             proof_begin(c, o);
     } else if (code != 0) {
         fault_keep(o, FAULT_STATE_LOST, r, r->group->owner, code, text);
@@ -122,12 +158,13 @@ void outcomes_note_report(struct cluster *c, const struct resource_record *r,
 
     for (struct outcome_record *o = next_watching(c, res->group, NULL); o != NULL;
          o = next_watching(c, res->group, o)) {
-        if (o->phase == CALL_WAITS)
+        /* The cluster may start a group by itself while the call for that waits. */
+        if (o->phase == CALL_WAITS && !asks_online(&o->outcome))
             continue;
         note(c, o);
         if (report->event == REPORT_ONLINE)
             note_start(c, o, res, report->code, text);
-        else if (stops_for_call(o, res->group) && (report->code != 0 || res->terminate))
+        else if ((report->code != 0 || res->terminate) && stops_for_call(o, res, res->group->owner))
             fault_keep(o, FAULT_STOP, res, res->group->owner, report->code,
                        report->code != 0 ? text : "it was terminated");
     }
@@ -140,10 +177,15 @@ static void follow_resource(struct outcome_record *o, const struct resource *r,
 {
     if (o->phase == CALL_WAITS)
         return;
-    if (e->cause == CAUSE_WAS_STOPPING && stops_for_call(o, r->group))
+    if (e->cause == CAUSE_WAS_STOPPING && stops_for_call(o, r, e->node))
         fault_keep(o, FAULT_STOP, r, e->node, e->code, e->text);
     if (e->from == e->to || is_drain(&o->outcome))
         return;
+    /* Only below KEPT_INSTRUCTIONS_LEVEL does the call's stop get the cause of a failover. */
+    if (o->instructed && o->stopping && r->id == o->outcome.resource &&
+        e->to == RESOURCE_OFFLINE_PENDING && e->cause == CAUSE_FAILOVER)
+        fault_keep(o, FAULT_STOP, r, e->node, ERROR_OPERATION_ABORTED,
+                   "a failover of its group stopped it without the instruction");
     if (o->forced && r->id == o->outcome.resource && e->cause == CAUSE_REPORTED)
         o->terminated |= e->to == RESOURCE_OFFLINE;
     else if (e->to == RESOURCE_FAILED)
@@ -167,6 +209,16 @@ static void follow_group(struct outcome_record *o, const struct event *e)
     o->last.node = e->node;
     o->last.cause = e->cause;
     o->last.gives_way = event_gives_way(e);
+    o->last.has_moved |= e->cause == CAUSE_REQUESTED_MOVE;
+}
+
+/* Note where the call's operation, or a recovery after it, has ended. A drain or a queued move may
+ * begin to stop the group within the same command. */
+static void follow_rest(struct outcome_record *o, const struct event *e, unsigned position)
+{
+    if (e->from == GROUP_PENDING && e->to != GROUP_PENDING &&
+        (e->operation == o->outcome.id || (o->phase == CALL_SETTLES && o->rest.owner == 0)))
+        o->rest = (struct group_moment){position, (enum group_state)e->to, e->node};
 }
 
 /* A drain is aborted if its node is lost while it still has groups. */
@@ -183,8 +235,9 @@ static void follow_drained_node(struct outcome_record *o, const struct event *e)
     }
 }
 
-static void follow_event(struct cluster *c, const struct event *e)
+static void follow_event(struct cluster *c, unsigned position)
 {
+    const struct event *e = cluster_change(c, position);
     const struct resource *r = e->object == OBJECT_RESOURCE ? cluster_resource(c, e->id) : NULL;
     const struct group *g = e->object == OBJECT_GROUP ? cluster_group(c, e->id) : NULL;
     struct outcome_record *o;
@@ -199,12 +252,18 @@ static void follow_event(struct cluster *c, const struct event *e)
             (is_drain(&o->outcome) ? follow_drained_node : follow_group)(o, e);
         }
     }
+    /* A drain may have waited for this group until it was deleted or moved on. */
+    if (e->object == OBJECT_GROUP)
+        for (o = outcomes_of_group(c, 0); o != NULL; o = o->next_of_group)
+            note(c, o);
     for (o = g != NULL ? next_watching(c, g, NULL) : NULL; o != NULL; o = next_watching(c, g, o)) {
         note(c, o);
-        if (r != NULL)
+        if (r != NULL) {
             follow_resource(o, r, e);
-        else
+        } else {
             follow_group(o, e);
+            follow_rest(o, e, position);
+        }
     }
 }
 
@@ -255,7 +314,7 @@ static void decide_early(struct cluster *c, struct outcome_record *o)
 {
     if (!o->in_doubt && is_on_right_node(&o->outcome))
         decide(c, o, OUTCOME_DONE, 0);
-    else if (!o->in_doubt || o->outcome.fault.kind != FAULT_NONE)
+    else if (!o->in_doubt || o->outcome.fault.kind != FAULT_NONE || o->rest.owner != 0)
         decide_failed(c, o);
     else
         decide(c, o, OUTCOME_ABORTED, ERROR_OPERATION_ABORTED);
@@ -266,6 +325,10 @@ static void follow_end(struct cluster *c, struct outcome_record *o)
 {
     uint32_t code = o->last.code;
 
+    /* Another operation has moved the group while the call waited, and without its instructions. */
+    if (code == 0 && o->instructed && o->outcome.call == COMMAND_GROUP_MOVE &&
+        o->phase == CALL_WAITS && !o->last.has_moved && o->last.node != o->outcome.owner)
+        code = ERROR_OPERATION_ABORTED;
     o->phase = CALL_SETTLES;
     if (o->last.node != 0)
         o->outcome.owner = o->last.node;
@@ -283,17 +346,16 @@ static void follow_end(struct cluster *c, struct outcome_record *o)
         decide(c, o, OUTCOME_FAILED, code);
 }
 
-/* Return whether the cluster is about to start or stop something of `g`; only `only` counts, unless
- * it is NULL. */
-static bool is_on_its_way(const struct group_record *g, const struct resource *only)
+/* Return whether the cluster is about to start or stop something of `g` that matters to `o`. */
+static bool is_on_its_way(const struct outcome *o, const struct group_record *g)
 {
     if (!group_rests(g))
         return true;
     for (unsigned i = 0; i < g->group.resource_count; i++) {
         const struct resource *r = g->group.resources[i];
 
-        if ((only == NULL || only == r) &&
-            (r->restart_at_ms != 0 || (resource_record(r)->plan & PLAN_START) != 0))
+        if ((r->restart_at_ms != 0 || (resource_record(r)->plan & PLAN_START) != 0) &&
+            is_about(o, r))
             return true;
     }
     return false;
@@ -308,25 +370,58 @@ static const struct resource *find_unconfirmed(const struct group_record *g,
         const struct resource *r = g->group.resources[i];
 
         if ((only == NULL || only == r) && r->state == RESOURCE_OFFLINE &&
-            r->why.cause == CAUSE_NODE_LEASE_EXPIRED)
+            (r->why.cause == CAUSE_NODE_LEASE_EXPIRED || resource_may_still_run(r)))
             return r;
     }
     return NULL;
 }
 
-static bool is_as_asked(const struct outcome *o, const struct group_record *g,
-                        const struct resource *r)
+static enum resource_state state_at(const struct resource *r, const struct group_moment *at)
 {
-    const struct resource *faulty;
+    const struct cluster *c = group_record(r->group)->cluster;
+
+    for (unsigned i = at->position; r->why.index == c->index && i < cluster_change_count(c); i++) {
+        const struct event *e = cluster_change(c, i);
+
+        if (e->object == OBJECT_RESOURCE && e->id == r->id)
+            return (enum resource_state)e->from;
+    }
+    return r->state;
+}
+
+static bool is_as_asked(const struct outcome *o, const struct group_record *g,
+                        const struct group_moment *at)
+{
+    enum resource_state asked = asks_offline(o) ? RESOURCE_OFFLINE : RESOURCE_ONLINE;
 
     if (!is_on_right_node(o))
         return false;
-    if (r != NULL)
-        return r->state == (asks_offline(o) ? RESOURCE_OFFLINE : RESOURCE_ONLINE);
-    if (o->call != COMMAND_GROUP_MOVE)
-        return g->group.state == (asks_offline(o) ? GROUP_OFFLINE : GROUP_ONLINE);
-    faulty = cluster_resource_by_name(g->cluster, o->fault.resource);
-    return g->group.state != GROUP_FAILED && (faulty == NULL || faulty->state == RESOURCE_ONLINE);
+    if (at->state == (asks_offline(o) ? GROUP_OFFLINE : GROUP_ONLINE))
+        return true;
+    if (o->call == COMMAND_GROUP_MOVE) {
+        const struct resource *faulty = cluster_resource_by_name(g->cluster, o->fault.resource);
+
+        return at->state != GROUP_FAILED && (faulty == NULL || state_at(faulty, at) == asked);
+    }
+    for (unsigned i = 0; i < g->group.resource_count; i++) {
+        const struct resource *r = g->group.resources[i];
+
+        /* A resource that was created after the call is not started by it. */
+        if (r->id < o->id && is_about(o, r) && state_at(r, at) != asked)
+            return false;
+    }
+    return asks_offline(o) || at->state != GROUP_OFFLINE;
+}
+
+/* Note whether `g` is as `o` has asked. Once it was, only a fault changes that: a resource that is
+ * moved into the group does not. */
+static void compare(struct outcome_record *o, const struct group_record *g,
+                    const struct group_moment *at)
+{
+    o->outcome.owner = at->owner;
+    o->outcome.state = at->state;
+    if (o->in_doubt || o->outcome.ended_ms == 0)
+        o->in_doubt = !o->terminated && !is_as_asked(&o->outcome, g, at);
 }
 
 /* Look at a call whose operation has ended. */
@@ -343,17 +438,19 @@ static void look_settling(struct cluster *c, struct outcome_record *o, const str
     if (o->forced && r != NULL) { /* Another operation may go on beside a termination. */
         if (r->terminate && !o->terminated)
             return;
-    } else if (other->kind != OPERATION_NONE && !recovers) {
+    } else if (operation_runs(other) && !recovers) {
+        if (o->rest.owner != 0)
+            compare(o, g, &o->rest);
         decide_early(c, o);
         return;
-    } else if (is_on_its_way(g, r)) {
+    } else if (is_on_its_way(&o->outcome, g)) {
         o->outcome.ended_ms = 0;
         return;
     }
     o->outcome.owner = g->group.owner;
     if (asks_offline(&o->outcome) && find_unconfirmed(g, r) != NULL)
         return;
-    o->in_doubt = !o->terminated && !is_as_asked(&o->outcome, g, r);
+    compare(o, g, &(struct group_moment){cluster_change_count(c), g->group.state, g->group.owner});
     if (o->outcome.ended_ms == 0)
         o->outcome.ended_ms = c->now_ms;
     /* A service on the wrong node is proved, too: the failure will say that it runs there. */
@@ -369,8 +466,11 @@ static void look_settling(struct cluster *c, struct outcome_record *o, const str
 static void look_at_call(struct cluster *c, struct outcome_record *o)
 {
     const struct group_record *g = find_group(c, o->outcome.group);
+    const struct resource_record *r = find_resource(c, o->outcome.resource);
     const struct operation *op = NULL;
 
+    if (r != NULL && (r->plan & PLAN_STOP) == 0)
+        o->stopping = false;
     if (g != NULL) {
         o->outcome.state = g->group.state;
         op = g->group.next.id == o->outcome.id ? &g->group.next : &g->group.operation;
@@ -413,7 +513,7 @@ static void look_at_drain(struct cluster *c, struct outcome_record *o)
     for (unsigned i = n != NULL ? n->drained.count : 0; i-- > 0;) {
         const struct group_record *g = n->drained.groups[i];
 
-        if (drain_has_moved(&o->outcome, &g->group) && is_on_its_way(g, NULL)) {
+        if (drain_has_moved(&o->outcome, &g->group) && is_on_its_way(&o->outcome, g)) {
             o->outcome.ended_ms = 0;
             return;
         }
@@ -450,7 +550,7 @@ void outcomes_follow(struct cluster *c, unsigned first)
     for (unsigned i = first; store->open != NULL && i < cluster_change_count(c); i++) {
         const struct event *e = cluster_change(c, i);
 
-        follow_event(c, e);
+        follow_event(c, i);
         all |= e->object == OBJECT_NODE || e->object == OBJECT_CLUSTER ||
                e->command == COMMAND_RESOURCE_DELETE || e->command == COMMAND_RESOURCE_MOVE;
     }
@@ -465,6 +565,7 @@ void outcomes_follow(struct cluster *c, unsigned first)
             (is_drain(&o->outcome) ? look_at_drain : look_at_call)(c, o);
         o->noted = o->lost = o->terminated = false;
         memset(&o->last, 0, sizeof o->last);
+        memset(&o->rest, 0, sizeof o->rest);
         outcome_update(c, o);
     }
     if (proofs)
@@ -480,6 +581,8 @@ static void make_room(struct cluster *c, uint64_t group)
     unsigned count = 0;
 
     for (struct outcome_record *o = outcomes_of_group(c, group); o != NULL; o = o->next_of_group) {
+        if (o->local)
+            continue;
         count++;
         if (oldest == NULL && o->phase == CALL_SETTLES)
             oldest = o;
@@ -507,6 +610,16 @@ static struct outcome_record *open_record(struct cluster *c, const struct comman
     return o;
 }
 
+/* Let an online that has found nothing to start wait for the proof of the call that has started it.
+ */
+static void proof_share(const struct cluster *c, struct outcome_record *o)
+{
+    for (const struct outcome_record *earlier = outcomes_of_group(c, o->outcome.group);
+         earlier != o; earlier = earlier->next_of_group)
+        if (!earlier->local && earlier->proof_ms > o->proof_ms)
+            o->proof_ms = earlier->proof_ms;
+}
+
 static void open_for_group(struct cluster *c, const struct command *cmd, const struct group *g,
                            const struct resource *r)
 {
@@ -523,7 +636,12 @@ static void open_for_group(struct cluster *c, const struct command *cmd, const s
     o = open_record(c, cmd, &call, g->name);
     o->forced = cmd->kind == COMMAND_RESOURCE_OFFLINE &&
                 (cmd->operate.flags & RESOURCE_OFFLINE_FORCE_WITH_TERMINATION) != 0;
-    if (asks_offline(&call) && cmd->operate.instructions.len > 0 && unconfirmed != NULL)
+    o->instructed = cmd->operate.instructions.len > 0;
+    o->stopping =
+        asks_online(&call) ? operation_is_leaving(group_record(g)) : r != NULL && !o->forced;
+    if (asks_online(&call) && op->id != c->index)
+        proof_share(c, o);
+    if (asks_offline(&call) && o->instructed && unconfirmed != NULL)
         fault_keep(o, FAULT_STOP, unconfirmed, g->owner, ERROR_HOST_NODE_NOT_AVAILABLE,
                    "its node was lost, so the instruction could not reach it");
 }

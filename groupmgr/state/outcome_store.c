@@ -73,6 +73,8 @@ static void outcome_fields(const void *object, struct field_writer *w)
     field_uint(w, "decided_ms", o->decided_ms);
     field_uint(w, "phase", (uint64_t)record->phase);
     field_bool(w, "forced", record->forced);
+    field_bool(w, "instructed", record->instructed);
+    field_bool(w, "stopping", record->stopping);
     field_bool(w, "in_doubt", record->in_doubt);
     field_uint(w, "proof_ms", record->proof_ms);
 }
@@ -83,10 +85,12 @@ void outcomes_write(const struct cluster *c, struct field_writer *w)
     const struct outcome_record *o;
 
     if (c->level < KEPT_OUTCOMES_LEVEL ||
-        !field_array(w, "outcomes", HASH_CNT(by_id, store->by_id)))
+        !field_array(w, "outcomes", HASH_CNT(by_id, store->by_id) - store->local_count))
         return;
     DL_FOREACH(store->decided, o) fields_write(o, outcome_fields, w->s);
-    DL_FOREACH(store->open, o) fields_write(o, outcome_fields, w->s);
+    for (o = store->open; o != NULL; o = o->next)
+        if (!o->local)
+            fields_write(o, outcome_fields, w->s);
 }
 
 static void outcome_read_call(struct cluster *c, struct field_reader *r, struct outcome *ret)
@@ -120,6 +124,8 @@ static void outcome_read_result(struct field_reader *r, struct outcome_record *r
     o->decided_ms = read_uint(r, "decided_ms", UINT64_MAX);
     ret->phase = (enum call_phase)read_uint(r, "phase", CALL_SETTLES);
     ret->forced = read_bool(r, "forced");
+    ret->instructed = read_bool(r, "instructed");
+    ret->stopping = read_bool(r, "stopping");
     ret->in_doubt = read_bool(r, "in_doubt");
     ret->proof_ms = read_uint(r, "proof_ms", UINT64_MAX);
 }
@@ -171,7 +177,7 @@ static void digest_renew(struct cluster *c, struct outcome_record *o)
 {
     struct digest_sink d;
 
-    if (c->level < KEPT_OUTCOMES_LEVEL)
+    if (c->level < KEPT_OUTCOMES_LEVEL || o->local)
         return;
     digest_sink_begin(&d);
     fields_write(o, outcome_fields, &d.sink);
@@ -238,24 +244,34 @@ static void open_remove(struct outcome_store *store, struct outcome_record *o)
 
 static void decided_append(struct outcome_store *store, struct outcome_record *o)
 {
+    struct outcome_record **list = o->local ? &store->decided_local : &store->decided;
+
     open_remove(store, o);
-    DL_APPEND(store->decided, o);
-    store->decided_count++;
+    DL_APPEND(*list, o);
+    store->decided_count += !o->local;
 }
 
-static void oldest_free(struct outcome_store *store)
+/* Free the first outcome of one of the two lists of decided ones. */
+static void oldest_free(struct outcome_store *store, struct outcome_record **list)
 {
-    struct outcome_record *o = store->decided;
+    struct outcome_record *o = *list;
 
     assert(o != NULL && store->by_id != NULL);
-    DL_DELETE(store->decided, o);
-    store->decided_count--;
+    DL_DELETE(*list, o);
+    store->decided_count -= !o->local;
+    store->local_count -= o->local;
     store->sum -= o->digest;
     HASH_DELETE(by_id, store->by_id, o);
     free(o->outcome.name);
     free(o->outcome.fault.resource);
     free(o->outcome.fault.text);
     free(o);
+}
+
+static void all_free(struct outcome_store *store, struct outcome_record **list)
+{
+    while (*list != NULL)
+        oldest_free(store, list);
 }
 
 void outcome_update(struct cluster *c, struct outcome_record *o)
@@ -265,8 +281,10 @@ void outcome_update(struct cluster *c, struct outcome_record *o)
     digest_renew(c, o);
     if (o->outcome.result == OUTCOME_OPEN)
         return;
-    if (store->decided_count == OUTCOMES_KEPT)
-        oldest_free(store);
+    if (store->decided_count == OUTCOMES_KEPT && !o->local) {
+        oldest_free(store, &store->decided);
+        all_free(store, &store->decided_local);
+    }
     decided_append(store, o);
 }
 
@@ -290,15 +308,18 @@ uint64_t outcomes_next_deadline(const struct cluster *c)
     return proof_ms > c->turned_ms ? proof_ms - c->turned_ms : 1;
 }
 
-void outcomes_forget(struct cluster *c)
+void outcomes_make_local(struct cluster *c)
 {
     struct outcome_store *store = c->outcomes;
 
-    while (store->open != NULL)
-        decided_append(store, store->open);
-    while (store->decided != NULL)
-        oldest_free(store);
-    *store = (struct outcome_store){0};
+    assert(store->local_count == 0 && store->sum == 0);
+    for (struct outcome_record *o = store->by_id; o != NULL; o = o->by_id.next) {
+        o->local = true;
+        store->local_count++;
+    }
+    store->decided_local = store->decided;
+    store->decided = NULL;
+    store->decided_count = 0;
 }
 
 void outcomes_init(struct cluster *c)
@@ -308,6 +329,11 @@ void outcomes_init(struct cluster *c)
 
 void outcomes_release(struct cluster *c)
 {
-    outcomes_forget(c);
-    free(c->outcomes);
+    struct outcome_store *store = c->outcomes;
+
+    while (store->open != NULL)
+        decided_append(store, store->open);
+    all_free(store, &store->decided);
+    all_free(store, &store->decided_local);
+    free(store);
 }

@@ -3,8 +3,9 @@
  *
  * Invariant: no rule reads an outcome, except those that decide outcomes. So outcomes can be kept
  * at every functional level without changing what older builds compute. From KEPT_OUTCOMES_LEVEL
- * they are part of snapshots and digests; entering that level forgets them, since replicas may have
- * different ones until then. */
+ * they are part of snapshots and digests; replicas may have different ones until then. So those
+ * that a replica has on entering that level become `local`: they are still decided and shown, but
+ * stay out of snapshots and digests, and have no effect on later outcomes. */
 #ifndef HOLDFAST_GROUPMGR_STATE_OUTCOME_STORE_H
 #define HOLDFAST_GROUPMGR_STATE_OUTCOME_STORE_H
 
@@ -17,11 +18,21 @@ enum call_phase {
     CALL_SETTLES, /* The operation has ended; a recovery or a proof may be under way. */
 };
 
+/* A group at one point of the present command. */
+struct group_moment {
+    unsigned position; /* Number of the command's events before that point. */
+    enum group_state state;
+    uint32_t owner; /* 0: there is no such point. */
+};
+
 struct outcome_record {
     struct outcome outcome;
+    bool local; /* See the invariant above. */
     /* The rest of the state of an open outcome. */
     enum call_phase phase;
     bool forced;       /* The call asked for termination. */
+    bool instructed;   /* The call has instructions. */
+    bool stopping;     /* The call's resource has yet to stop; or its online moves the group. */
     bool in_doubt;     /* What was asked for has not been seen since the last fault. */
     uint64_t proof_ms; /* cluster_call_ms() until which the services must stay Online; 0: none. */
 
@@ -35,7 +46,9 @@ struct outcome_record {
         uint32_t node;
         enum cause cause;
         bool gives_way;
+        bool has_moved; /* This event or an earlier one was a step of a move. */
     } last; /* The last event that named the call's operation. */
+    struct group_moment rest; /* When the group ceased to be Pending after the operation. */
     struct outcome_record *next_noted;
 
     uint64_t digest;                    /* As counted in the store's sum. */
@@ -49,6 +62,8 @@ struct outcome_store {
     struct outcome_record *open;    /* By id. */
     struct outcome_record *decided; /* In the order of their decisions. */
     unsigned decided_count;
+    struct outcome_record *decided_local; /* Freed when `decided` is full. */
+    unsigned local_count;                 /* Open and decided. */
     struct open_calls *by_group;
     struct outcome_record *noted, *noted_last; /* To be looked at before the command ends. */
     uint64_t proof_ms;                         /* Earliest end of a proof; 0: none. */
@@ -57,7 +72,8 @@ struct outcome_store {
 
 void outcomes_init(struct cluster *c);
 void outcomes_release(struct cluster *c);
-void outcomes_forget(struct cluster *c);
+/* Make all outcomes local. Call this once, on entering KEPT_OUTCOMES_LEVEL. */
+void outcomes_make_local(struct cluster *c);
 
 /* Add an open outcome, whose id is higher than all others. Takes the strings of `o`. */
 struct outcome_record *outcome_insert(struct cluster *c, const struct outcome *o);

@@ -350,3 +350,265 @@ Test(call_outcome, replicas_are_equal_after_the_level_is_raised_whatever_outcome
     world_teardown(&worlds[0]);
     world_teardown(&worlds[1]);
 }
+
+Test(call_outcome, an_outcome_outlasts_the_raising_of_the_level)
+{
+    struct world w;
+
+    setup_running(&w, 3);
+    uint64_t decided = call(&w, "online db"), open = call(&w, "offline db");
+    report(&w, "app", REPORT_OFFLINE, ERROR_TIMEOUT, "killed");
+    check_code(world_apply(&w, &(struct command){.kind = COMMAND_CLUSTER_LEVEL}), 0);
+    world_run(&w);
+    check_outcome(&w, decided, "done", 0);
+    check_outcome(&w, open, "failed", ERROR_TIMEOUT);
+    reload(&w);
+    world_teardown(&w);
+}
+
+Test(call_outcome, outcomes_of_a_lower_level_do_not_affect_later_ones)
+{
+    struct world worlds[2];
+
+    for (int i = 0; i < 2; i++) {
+        world_setup_at_level(&worlds[i], 3, PLOT);
+        start_unproved(&worlds[i]);
+        if (i == 1)
+            reload(&worlds[i]);
+        check_code(world_apply(&worlds[i], &(struct command){.kind = COMMAND_CLUSTER_LEVEL}), 0);
+    }
+    for (int step = 0; step < OUTCOMES_KEPT + 10; step++) {
+        for (int i = 0; i < 2; i++)
+            world_do(&worlds[i], step == 5 ? "wait 5000" : "online db");
+        cr_assert_eq(cluster_digest(worlds[0].cluster), cluster_digest(worlds[1].cluster));
+    }
+    world_teardown(&worlds[0]);
+    world_teardown(&worlds[1]);
+}
+
+Test(call_outcome, the_last_stop_before_the_owner_changes_counts)
+{
+    static const char *const calls[] = {"move db to B", "online db on B", "pause A drain"};
+
+    for (size_t i = 0; i < 2 * sizeof calls / sizeof calls[0]; i++) {
+        struct world w;
+
+        setup_running(&w, LEVEL_MAX);
+        uint64_t id = call(&w, calls[i / 2]);
+        world_do(&w, "report app offline");
+        report(&w, "disk", i % 2 == 0 ? REPORT_OFFLINE : REPORT_FAILED, ERROR_TIMEOUT, "killed");
+        world_run(&w);
+        cr_expect_eq(cluster_outcome(w.cluster, id)->code, ERROR_TIMEOUT, "case %zu", i);
+        world_teardown(&w);
+    }
+}
+
+Test(call_outcome, a_following_operation_does_not_make_a_missed_call_done)
+{
+    static const char *const cases[][2] = {{"bring app", "report disk failed"},
+                                           {"online db", "stop app flags 2"}};
+
+    for (size_t i = 0; i < 2 * sizeof cases / sizeof cases[0]; i++) {
+        struct world w;
+
+        world_setup(&w, "A B; db prefers A: disk app>disk ip");
+        world_do(&w, "set disk RestartAction 0");
+        world_do(&w, "bring ip");
+        world_run(&w);
+        uint64_t id = call(&w, cases[i / 2][0]);
+        call(&w, i % 2 == 0 ? "pause A drain" : "move db to B flags 4");
+        world_do(&w, "%s", cases[i / 2][1]);
+        world_run(&w);
+        cr_expect_eq(cluster_outcome(w.cluster, id)->result, OUTCOME_FAILED, "case %zu", i);
+        world_teardown(&w);
+    }
+}
+
+Test(call_outcome, a_following_operation_does_not_fail_a_call_that_has_succeeded)
+{
+    static const char *const calls[] = {"online db", "bring app"};
+
+    for (size_t i = 0; i < 2 * sizeof calls / sizeof calls[0]; i++) {
+        struct world w;
+
+        world_setup(&w, PLOT);
+        uint64_t id = call(&w, calls[i / 2]);
+        call(&w, "move db to C flags 4");
+        if (i % 2 == 1)
+            world_do(&w, "report disk cannot-here");
+        world_run(&w);
+        cr_expect_eq(cluster_outcome(w.cluster, id)->result, OUTCOME_DONE, "case %zu", i);
+        world_teardown(&w);
+    }
+}
+
+Test(call_outcome, a_move_that_only_waits_does_not_end_the_proof)
+{
+    struct world w;
+
+    world_setup(&w, PLOT);
+    world_do(&w, "set app RestartAction 0");
+    uint64_t id = start_unproved(&w);
+    world_do(&w, "report disk locked");
+    call(&w, "move db to B flags 4");
+    world_do(&w, "report app failed");
+    check_outcome(&w, id, "failed", ERROR_RESOURCE_FAILED);
+    world_teardown(&w);
+}
+
+Test(call_outcome, a_second_online_waits_for_the_proof_of_the_first)
+{
+    struct world w;
+
+    world_setup(&w, PLOT);
+    world_do(&w, "set app RestartAction 0");
+    start_unproved(&w);
+    uint64_t id = call(&w, "online db");
+    world_do(&w, "report app failed");
+    check_outcome(&w, id, "failed", ERROR_RESOURCE_FAILED);
+    world_teardown(&w);
+}
+
+Test(call_outcome, a_resource_that_is_added_meanwhile_does_not_fail_an_online)
+{
+    struct world w;
+
+    world_setup(&w, "A B; db prefers A: disk app>disk; spare prefers A: old");
+    uint64_t id = call(&w, "online db");
+    check_code(world_do(&w, "add new to db"), 0);
+    world_do(&w, "report disk online");
+    report(&w, "app", REPORT_ONLINE, REPORT_CODE_UNPROVED, NULL);
+    check_code(world_do(&w, "regroup old to db"), 0);
+    world_do(&w, "wait %d", OUTCOME_START_PROOF_MS);
+    check_outcome(&w, id, "done", 0);
+    world_teardown(&w);
+}
+
+Test(call_outcome, a_restart_fails_if_a_dependent_does_not_come_back)
+{
+    for (int dies_later = 0; dies_later < 2; dies_later++) {
+        struct world w;
+
+        setup_running(&w, LEVEL_MAX);
+        world_do(&w, "set app RestartAction 0");
+        uint64_t id = call(&w, "restart disk");
+        for (int i = 0; i < 3; i++)
+            world_step(&w);
+        if (dies_later)
+            report(&w, "app", REPORT_ONLINE, REPORT_CODE_UNPROVED, NULL);
+        world_do(&w, "report app failed");
+        world_do(&w, "wait %d", OUTCOME_START_PROOF_MS);
+        check_text(check_outcome(&w, id, "failed", ERROR_RESOURCE_FAILED)->fault.resource, "app");
+        world_teardown(&w);
+    }
+}
+
+Test(call_outcome, a_drain_is_decided_when_a_client_has_moved_its_group_on)
+{
+    struct world w;
+
+    setup_running(&w, LEVEL_MAX);
+    uint64_t id = call(&w, "pause A drain");
+    world_do(&w, "report app offline");
+    world_do(&w, "report disk offline");
+    call(&w, "move db to C flags 4");
+    world_do(&w, "set disk RestartAction 0");
+    world_do(&w, "report disk failed");
+    world_run(&w);
+    check_outcome(&w, id, "done", 0);
+    world_teardown(&w);
+}
+
+static uint64_t call_instructed(struct world *w, struct command cmd)
+{
+    cmd.operate.instructions = (struct instructions){(const uint8_t *)"save", 4};
+    world_apply(w, &cmd);
+    return w->reply.index;
+}
+
+Test(call_outcome, a_queued_move_is_aborted_if_the_group_has_left_without_its_instruction)
+{
+    static const char *const others[] = {"leaving A", "pause A drain", "report app failed"};
+
+    for (size_t i = 0; i < sizeof others / sizeof others[0]; i++) {
+        struct world w;
+
+        setup_running(&w, LEVEL_MAX);
+        world_do(&w, "set app RestartThreshold 0");
+        world_do(&w, "report disk locked");
+        uint64_t id =
+            call_instructed(&w, (struct command){.kind = COMMAND_GROUP_MOVE,
+                                                 .name = "db",
+                                                 .operate.flags = GROUP_MOVE_QUEUE_ENABLED});
+        world_do(&w, "%s", others[i]);
+        world_run(&w);
+        check_text(world_owner(&w, "db"), "B");
+        check_outcome(&w, id, "aborted", ERROR_OPERATION_ABORTED);
+        world_teardown(&w);
+    }
+}
+
+/* Have an offline of `disk` accepted, and let the unrelated `ip` fail before its turn has come. */
+static uint64_t stop_beside_failure(struct world *w, uint32_t level, int restarts)
+{
+    world_setup_at_level(w, level, "A B; db prefers A: disk app>disk ip web>ip");
+    world_do(w, "set ip RestartThreshold %d", restarts);
+    world_do(w, "online db");
+    world_run(w);
+    uint64_t id =
+        call_instructed(w, (struct command){.kind = COMMAND_RESOURCE_OFFLINE, .name = "disk"});
+    world_do(w, "report ip failed");
+    world_do(w, "report app offline");
+    return id;
+}
+
+Test(call_outcome, a_stop_still_counts_after_a_failover_has_taken_it_over)
+{
+    for (uint32_t code = 0; code < 2; code++) {
+        struct world w;
+        uint64_t id = stop_beside_failure(&w, LEVEL_MAX, 0);
+
+        reload(&w);
+        report(&w, "disk", REPORT_OFFLINE, code, NULL);
+        world_run(&w);
+        check_outcome(&w, id, code != 0 ? "failed" : "done", code);
+        world_teardown(&w);
+    }
+}
+
+Test(call_outcome, a_failover_that_drops_the_instruction_fails_the_call)
+{
+    struct world w;
+    uint64_t id = stop_beside_failure(&w, 3, 0);
+
+    world_run(&w);
+    check_outcome(&w, id, "failed", ERROR_OPERATION_ABORTED);
+    world_teardown(&w);
+}
+
+Test(call_outcome, the_stop_of_an_unrelated_resource_does_not_count)
+{
+    struct world w;
+    uint64_t id = stop_beside_failure(&w, LEVEL_MAX, 1);
+
+    report(&w, "web", REPORT_OFFLINE, ERROR_TIMEOUT, "killed");
+    world_run(&w);
+    check_outcome(&w, id, "done", 0);
+    world_teardown(&w);
+}
+
+Test(call_outcome, an_offline_waits_for_the_budget_after_a_recovery)
+{
+    struct world w;
+
+    world_setup(&w, PLOT);
+    world_do(&w, "set app TerminateBudget 5000");
+    world_do(&w, "online db");
+    world_run(&w);
+    world_do(&w, "recover A");
+    uint64_t id = call(&w, "stop app");
+    check_outcome(&w, id, "open", 0);
+    world_do(&w, "ended A 5000");
+    check_outcome(&w, id, "done", 0);
+    world_teardown(&w);
+}

@@ -61,6 +61,7 @@ static const char *const actions[] = {
     "offline G",
     "move G",
     "move G to N",
+    "move G to N flags 4",
     "cancel G",
     "cancel G",
     "bring R",
