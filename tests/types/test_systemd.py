@@ -155,6 +155,37 @@ def test_it_outlives_a_new_systemd_and_a_new_driver(node):
     assert "outside of the cluster" in u.wait("Failed")
 
 
+FORKING = "Type=forking\nRemainAfterExit=yes\nExecStart=/bin/sh -c '/bin/sleep 8NUMBER &'\n"
+
+
+@pytest.mark.parametrize("text, error", [
+    (PLAIN + "KillSignal=SIGKILL", None),
+    (PLAIN + "ExecStop=-/bin/false\nExecStopPost=/bin/false", None),
+    (PLAIN + "ExecStop=/bin/false", "5038"),
+    (PLAIN + "ExecStop=/bin/sh -c 'kill -KILL $MAINPID'", "1067"),
+    (FORKING + "ExecStop=/bin/false", "5038"),
+    (FORKING + "ExecStop=/bin/sleep 999\nTimeoutStopSec=1", "1067"),
+], ids=["kill-signal", "ignored", "exec-stop", "killed", "remains-exec-stop", "remains-timeout"])
+def test_a_stop_has_an_error_only_if_it_did_not_go_as_the_unit_says(node, text, error):
+    u = Unit(node, text + "\n", "TerminateBudget=10s")
+    u.online()
+    u.sh("holdfast resource offline NAME")
+    u.wait("Offline")
+    event = u.sh("holdfast events | grep 'resource NAME .*-> Offline on'")
+    assert re.findall(r"\((\d+) ERROR_", event) == ([error] if error else [])
+
+
+@pytest.mark.skipif(not os.environ.get("HOLDFAST_TEST_LONG"), reason="long: make test-types")
+def test_without_a_stop_timeout_the_unit_has_its_own_time(node):
+    u = Unit(node, PLAIN + "TimeoutStopSec=400\n"
+                           "ExecStop=/bin/sh -c 'sleep 110; touch /tmp/NAME.flushed'\n",
+             "PendingTimeout=105s")
+    u.online()
+    u.sh("holdfast resource offline NAME")
+    node.wait("resource", u.name, "Offline", 400)
+    assert u.file("flushed").exists()
+
+
 def test_while_systemd_hangs_units_run_on_fail_and_are_ended(node):
     ended, dying = Unit(node, PLAIN, "LooksAlivePollInterval=100"), Unit(node)
     stopped = Unit(node, PLAIN, "StopTimeout=200")

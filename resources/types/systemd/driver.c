@@ -19,6 +19,8 @@ enum {
     GREETING_MS = 15000, /* A systemd that is silent for this long is not asked to start a unit. */
     LOOK_MS = 1000,      /* Time for an answer about a running unit, and between two looks. */
     AFTERMATH_MS = 1000, /* Time for the ExecStopPost of a unit that has failed. */
+    EXTEND_AHEAD_MS = 20000,    /* A stop gets more time this long before its deadline. */
+    UNIT_STOP_MS_MAX = 3600000, /* The longest TimeoutStopSec that counts; it may be infinite. */
 };
 
 /* A process is the driver of one resource, so these are the state of the process. */
@@ -291,9 +293,24 @@ static bool node_is_stopping(struct driver *d)
     return name[0] != '\0' && service_read(&manager, name, &d->call, &node) == 0 && node.job != 0;
 }
 
-/* Stop the unit, and wait until it is down. Returns as manager_call(). */
-static int stop(struct driver *d, struct service *s)
+/* Move the deadline of a stop towards the unit's own TimeoutStopSec. Each step is progress for
+ * PendingTimeout, and needs a systemd that answers. */
+static void extend_stop(const struct service *s, uint64_t began_ms)
 {
+    uint64_t own_ms = s->timeout_stop_us / 1000;
+    uint64_t end_ms = began_ms + (own_ms < UNIT_STOP_MS_MAX ? own_ms : UNIT_STOP_MS_MAX);
+
+    if (manager.deadline_ms >= end_ms || clock_boot_ms() + EXTEND_AHEAD_MS < manager.deadline_ms)
+        return;
+    driver_progress(2 * EXTEND_AHEAD_MS, "systemd to stop %s, within its TimeoutStopSec", s->id);
+    manager_allow(&manager, 2 * EXTEND_AHEAD_MS);
+}
+
+/* Stop the unit, and wait until it is down. If `patient`, a longer TimeoutStopSec replaces the
+ * manager's deadline. Returns as manager_call(). */
+static int stop(struct driver *d, bool patient, struct service *s)
+{
+    uint64_t began_ms = clock_boot_ms();
     int rc = read_unit(d, s);
 
     if (rc < 0 || (service_is_down(s) && s->job == 0))
@@ -305,6 +322,8 @@ static int stop(struct driver *d, struct service *s)
         /* The drop-in orders this job after a stop of Holdfast, which in turn waits for it. */
         if (service_is_up(s) && node_is_stopping(d))
             rc = manager_order(&manager, "StopUnit", "ss", manager.unit, "ignore-dependencies");
+        if (patient)
+            extend_stop(s, began_ms);
         if (!manager_wait(&manager, LOOK_MS)) {
             snprintf(manager.error, sizeof manager.error, "it is still %s (%s) after StopTimeout",
                      s->active_state, s->sub_state);
@@ -314,22 +333,37 @@ static int stop(struct driver *d, struct service *s)
     return rc;
 }
 
+/* Report how a stop has gone. systemd's own job succeeds however the unit went down. */
+static enum driver_outcome report_stop(struct driver *d, const struct service *s)
+{
+    const char *end = service_describe_end(s, &d->call);
+
+    if (strcmp(s->result, "success") == 0)
+        return DRIVER_DONE;
+    if (service_was_cut_short(s))
+        return driver_deviate(ERROR_PROCESS_ABORTED, "its stop was cut short: %s", end);
+    if (s->exec_stop.failed)
+        return driver_deviate(ERROR_RESOURCE_FAILED,
+                              "its ExecStop has failed: %s; see `journalctl -u %s`", end, s->id);
+    return driver_say(DRIVER_DONE, 0, "stopped: %s", end);
+}
+
 /* Stop a unit that has a HOLD_UNDO. systemd cannot repeat an ExecStop that has failed, so then the
  * hold stays until an administrator has cleaned up and reset the unit. A unit whose file is gone
  * would be stopped without its ExecStop. */
-static enum driver_outcome undo(struct driver *d)
+static enum driver_outcome undo(struct driver *d, bool patient)
 {
     struct service s;
     int rc = read_unit(d, &s);
 
-    if (rc == 0 && service_is_up(&s) && !s.has_stop_command) {
+    if (rc == 0 && service_is_up(&s) && !service_has_stop_command(&s)) {
         snprintf(manager.error, sizeof manager.error,
                  "%.80s has lost its ExecStop: restore its file and run `systemctl daemon-reload`, "
                  "or undo its start by hand and run `systemctl stop`",
                  s.id);
         return driver_fail(ERROR_RESOURCE_FAILED, "%s", manager.error);
     }
-    rc = rc < 0 ? rc : stop(d, &s);
+    rc = rc < 0 ? rc : stop(d, patient, &s);
     if (rc < 0)
         return fail_call(d, rc, "stop");
     if (strcmp(s.type, "oneshot") == 0 && strcmp(s.active_state, "failed") == 0 &&
@@ -343,13 +377,14 @@ static enum driver_outcome undo(struct driver *d)
         return driver_fail(ERROR_RESOURCE_FAILED, "%s", text);
     }
     holds_drop(d->holds, HOLD_UNDO);
-    return DRIVER_DONE;
+    return report_stop(d, &s);
 }
 
 /* The hold on the cgroup stays, so that the guardian kills what KillMode= has spared. */
 static enum driver_outcome systemd_offline(struct driver *d)
 {
     uint32_t limit_ms = type_get_dword(d->type, d->newest, "StopTimeout");
+    bool patient = !type_has(d->type, d->newest, "StopTimeout");
     struct service s;
 
     if (!holds_find(d->holds, HOLD_CGROUP, NULL))
@@ -357,23 +392,16 @@ static enum driver_outcome systemd_offline(struct driver *d)
     driver_progress(limit_ms, "systemd to stop %s", given_name(d));
     manager_allow(&manager, limit_ms);
     if (holds_find(d->holds, HOLD_UNDO, NULL))
-        return undo(d);
-    if (stop(d, &s) < 0)
+        return undo(d, patient);
+    if (stop(d, patient, &s) < 0)
         return driver_deviate(ERROR_PROCESS_ABORTED, "killed: %s", manager.error);
-    /* Many services exit with a status other than 0 when they are told to stop. Any other result
-     * means that a time-out, a signal or a limit has ended the unit. */
-    if (strcmp(s.result, "success") != 0 && strcmp(s.result, "exit-code") != 0)
-        return driver_deviate(ERROR_PROCESS_ABORTED, "its stop was cut short: %s",
-                              service_describe_end(&s, &d->call));
-    if (strcmp(s.result, "success") != 0)
-        return driver_say(DRIVER_DONE, 0, "stopped: %s", service_describe_end(&s, &d->call));
-    return DRIVER_DONE;
+    return report_stop(d, &s);
 }
 
 static void systemd_clean_up(struct driver *d)
 {
     manager_allow(&manager, driver_number(d, "StopTimeout"));
-    if (holds_find(d->holds, HOLD_UNDO, NULL) && undo(d) != DRIVER_DONE)
+    if (holds_find(d->holds, HOLD_UNDO, NULL) && undo(d, false) != DRIVER_DONE)
         driver_log("%s", manager.error);
 }
 

@@ -14,7 +14,7 @@ static const char *fault_of_kind(struct driver *d, const struct service *s)
                "or use the type File System for a mount";
     if (strcmp(s->id, gate_node_unit(&d->call)) == 0)
         return "is Holdfast itself";
-    if (oneshot && !s->has_stop_command && s->consists_of[0] != NULL)
+    if (oneshot && !service_has_stop_command(s) && s->consists_of[0] != NULL)
         return arena_printf(&d->call, "only stands for other units: name one of those, such as %s",
                             s->consists_of[0]);
     if (oneshot && !service_needs_undo(s))

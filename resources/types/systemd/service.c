@@ -39,8 +39,10 @@ static const struct field {
     {"ActiveEnterTimestampMonotonic", "t", AT(active_enter_us)},
     {"RemainAfterExit", "b", AT(remain_after_exit)},
     {"NeedDaemonReload", "b", AT(need_daemon_reload)},
-    {"ExecStop", COMMANDS, AT(has_stop_command)},
-    {"ExecStopPost", COMMANDS, AT(has_stop_command)},
+    {"ExecStop", COMMANDS, AT(exec_stop)},
+    {"ExecStopPost", COMMANDS, AT(exec_stop_post)},
+    {"KillSignal", "i", AT(kill_signal)},
+    {"TimeoutStopUSec", "t", AT(timeout_stop_us)},
     {NULL, NULL, 0},
 };
 
@@ -61,15 +63,29 @@ static int read_texts(sd_bus_message *reply, struct arena *a, const char ***ret)
     return rc;
 }
 
-/* Set *any if the list of commands is not empty. */
-static int read_commands(sd_bus_message *reply, bool *any)
+/* A command has its path and arguments, whether its failure is ignored, and of its last run four
+ * times, the process id, and the code and status of waitid(2). */
+static int read_command(sd_bus_message *reply, struct service_commands *commands)
+{
+    int32_t ignored = 0, status = 0;
+    int rc = sd_bus_message_enter_container(reply, 'r', "sasbttttuii");
+
+    if (rc >= 0)
+        rc = sd_bus_message_skip(reply, "sas");
+    if (rc >= 0)
+        rc = sd_bus_message_read(reply, "bttttuii", &ignored, NULL, NULL, NULL, NULL, NULL, NULL,
+                                 &status);
+    commands->any = true;
+    commands->failed |= ignored == 0 && status != 0;
+    return rc < 0 ? rc : sd_bus_message_exit_container(reply);
+}
+
+static int read_commands(sd_bus_message *reply, struct service_commands *commands)
 {
     int rc = sd_bus_message_enter_container(reply, 'a', &COMMANDS[1]);
 
-    while (rc >= 0 && sd_bus_message_at_end(reply, false) == 0) {
-        *any = true;
-        rc = sd_bus_message_skip(reply, &COMMANDS[1]);
-    }
+    while (rc >= 0 && sd_bus_message_at_end(reply, false) == 0)
+        rc = read_command(reply, commands);
     return rc < 0 ? rc : sd_bus_message_exit_container(reply);
 }
 
@@ -152,9 +168,24 @@ bool service_is_down(const struct service *s)
     return strcmp(s->active_state, "inactive") == 0 || strcmp(s->active_state, "failed") == 0;
 }
 
+bool service_has_stop_command(const struct service *s)
+{
+    return s->exec_stop.any || s->exec_stop_post.any;
+}
+
+/* Many services exit with a status other than 0 when they are told to stop, or die of the signal.
+ */
+bool service_was_cut_short(const struct service *s)
+{
+    if (strcmp(s->result, "signal") == 0 || strcmp(s->result, "core-dump") == 0)
+        return (s->main_code == CLD_KILLED || s->main_code == CLD_DUMPED) &&
+               s->main_status != s->kill_signal;
+    return strcmp(s->result, "success") != 0 && strcmp(s->result, "exit-code") != 0;
+}
+
 bool service_needs_undo(const struct service *s)
 {
-    return s->remain_after_exit && s->has_stop_command;
+    return s->remain_after_exit && service_has_stop_command(s);
 }
 
 const char *service_describe_end(const struct service *s, struct arena *a)

@@ -5,6 +5,11 @@
 #include "base/value.h"
 #include "resources/types/systemd/manager.h"
 
+struct service_commands {
+    bool any;
+    bool failed; /* One has failed in its last run, and the unit does not ignore that. */
+};
+
 /* Members are named after systemd's properties. No text or list is NULL; lists end with NULL. */
 struct service {
     const char *id; /* The unit's real name, also if it was asked for by an alias. */
@@ -15,9 +20,10 @@ struct service {
     uint32_t job; /* 0: none. */
     uint32_t main_pid;
     int32_t main_code, main_status; /* As si_code and si_status of waitid(2). */
-    uint64_t inactive_exit_us, active_enter_us;
+    int32_t kill_signal;
+    uint64_t inactive_exit_us, active_enter_us, timeout_stop_us;
     int remain_after_exit, need_daemon_reload;
-    bool has_stop_command; /* ExecStop or ExecStopPost. */
+    struct service_commands exec_stop, exec_stop_post;
 };
 
 /* Read the unit `name`; texts are in `a`. Returns as manager_call(). A unit that does not exist is
@@ -26,6 +32,9 @@ int service_read(struct manager *m, const char *name, struct arena *a, struct se
 
 bool service_is_up(const struct service *s);   /* Active, or reloading. */
 bool service_is_down(const struct service *s); /* Inactive, or failed. */
+bool service_has_stop_command(const struct service *s); /* ExecStop or ExecStopPost. */
+/* Return whether a timeout, a limit, a crash or a kill has ended the unit, which is down. */
+bool service_was_cut_short(const struct service *s);
 /* Return whether the unit is active without a process, until a command undoes its start. */
 bool service_needs_undo(const struct service *s);
 /* Describe its end, such as "result exit-code; its main process exited with status 3". */
