@@ -1,6 +1,7 @@
 #include "base/secret.h"
 
 #include <assert.h>
+#include <ctype.h>
 #include <string.h>
 
 #include "base/text.h"
@@ -64,6 +65,67 @@ bool secret_name_is_valid(const char *name, size_t len)
            strspn(name, allowed) >= len;
 }
 
+/* How programs escape a password that they print. Each of `bytes` gets `prefix` before it. Without
+ * a prefix, all is percent-encoded except for letters, digits and `bytes`. */
+static const struct escaping {
+    const char *bytes, *prefix;
+} escapings[] = {
+    {"\"\\", "\\"},      /* JSON, C, Go */
+    {"\"\\/", "\\"},     /* PHP's JSON */
+    {"'\\", "\\"},       /* Python, MySQL */
+    {"'", "'\\'"},       /* A shell's trace */
+    {"'", "'"},          /* SQL, YAML */
+    {"-._~", NULL},      /* URLs */
+    {"-._~/", NULL},     /* Python's quote() */
+    {"-._~!*'()", NULL}, /* JavaScript's encodeURIComponent() */
+};
+
+/* `line` has no NUL. `out` needs room for four times `len`. Returns the length of the result. */
+static size_t escape(const struct escaping *e, const char *line, size_t len, char *out)
+{
+    static const char hex[] = "0123456789ABCDEF";
+    size_t at = 0;
+
+    for (size_t i = 0; i < len; i++) {
+        unsigned char c = (unsigned char)line[i];
+        bool listed = strchr(e->bytes, c) != NULL;
+
+        if (e->prefix == NULL && !listed && !(isascii(c) && isalnum(c))) {
+            out[at++] = '%';
+            out[at++] = hex[c >> 4];
+            out[at++] = hex[c & 15];
+            continue;
+        }
+        for (const char *p = e->prefix; listed && p != NULL && *p != '\0'; p++)
+            out[at++] = *p;
+        out[at++] = line[i];
+    }
+    return at;
+}
+
+static void line_pieces(const char *line, size_t len,
+                        void (*take)(const char *piece, size_t len, void *data), void *data)
+{
+    size_t size = len < SECRET_PIECE_BYTES_MAX ? len : SECRET_PIECE_BYTES_MAX;
+
+    /* The last piece overlaps the one before. */
+    for (size_t at = 0; at < len; at += size)
+        take(line + (at + size < len ? at : len - size), size, data);
+}
+
+static void escaped_pieces(const char *line, size_t len,
+                           void (*take)(const char *piece, size_t len, void *data), void *data)
+{
+    char escaped[4 * SECRET_ESCAPED_BYTES_MAX];
+
+    for (size_t i = 0; i < sizeof escapings / sizeof escapings[0]; i++) {
+        size_t escaped_len = escape(&escapings[i], line, len, escaped);
+
+        if (escaped_len != len)
+            line_pieces(escaped, escaped_len, take, data);
+    }
+}
+
 void secret_pieces(const char *secret, size_t len,
                    void (*take)(const char *piece, size_t len, void *data), void *data)
 {
@@ -76,10 +138,9 @@ void secret_pieces(const char *secret, size_t len,
             end--;
         while (begin < end && secret[begin] == ' ')
             begin++;
-        size_t size = end - begin < SECRET_PIECE_BYTES_MAX ? end - begin : SECRET_PIECE_BYTES_MAX;
-        /* The last piece of a line overlaps the one before. */
-        for (size_t at = begin; at < end; at += size)
-            take(secret + (at + size < end ? at : end - size), size, data);
+        line_pieces(secret + begin, end - begin, take, data);
+        if (len <= SECRET_ESCAPED_BYTES_MAX && end - begin >= SECRET_STRUCK_BYTES_MIN)
+            escaped_pieces(secret + begin, end - begin, take, data);
     }
 }
 

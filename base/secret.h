@@ -16,6 +16,8 @@ enum {
     /* A shorter line of a secret is not struck out: the gaps in known words would give it away. */
     SECRET_STRUCK_BYTES_MIN = 4,
     SECRET_PIECE_BYTES_MAX = 64,
+    /* A longer secret is searched for only as it is, which bounds the work. */
+    SECRET_ESCAPED_BYTES_MAX = 1024,
 };
 
 /* Return whether a parameter of a fence agent may be shown. Each agent chooses its own names for
@@ -31,7 +33,8 @@ bool secret_name_is_valid(const char *name, size_t len);
 /* Call `take` for each piece of `secret`, which may hold any bytes. Texts are searched for pieces.
  * A piece is a line without blanks at its ends, because programs quote single lines of a key. A
  * longer line gives several pieces of SECRET_PIECE_BYTES_MAX. So where a text was cut, all of a
- * secret is found but for fewer bytes than that. */
+ * secret is found but for fewer bytes than that. The usual escaped forms of a line give pieces,
+ * too. A piece is valid only during `take`. */
 void secret_pieces(const char *secret, size_t len,
                    void (*take)(const char *piece, size_t len, void *data), void *data);
 

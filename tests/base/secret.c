@@ -49,6 +49,28 @@ Test(secret, a_long_line_is_found_in_pieces)
     cr_assert_str_eq(struck(text, line, ""), "<********");
 }
 
+Test(secret, its_escaped_forms_are_struck)
+{
+    static const char *const forms[] = {
+        "a\\\"b'c/d@", "a\\\"b'c\\/d@",    "a\"b\\'c/d@",    "a\"b'\\''c/d@",
+        "a\"b''c/d@",  "a%22b%27c%2Fd%40", "a%22b%27c/d%40", "a%22b'c%2Fd%40",
+    };
+
+    for (size_t i = 0; i < sizeof forms / sizeof forms[0]; i++)
+        cr_assert_str_eq(struck(forms[i], "a\"b'c/d@\n", ""), SECRET_MASK, "%s", forms[i]);
+}
+
+Test(secret, a_long_one_is_not_escaped)
+{
+    char quotes[SECRET_ESCAPED_BYTES_MAX + 2] = "", text[SECRET_PIECE_BYTES_MAX + 1] = "";
+
+    for (size_t i = 0; i < SECRET_PIECE_BYTES_MAX; i++)
+        text[i] = "%27"[i % 3];
+    memset(quotes, '\'', SECRET_ESCAPED_BYTES_MAX + 1);
+    cr_assert_str_eq(struck(text, quotes + 1, ""), SECRET_MASK);
+    cr_assert_str_eq(struck(text, quotes, ""), text);
+}
+
 Test(secret, a_very_short_one_is_left)
 {
     cr_assert_str_eq(struck("status 1", "1", "tat"), "status 1");
