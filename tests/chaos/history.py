@@ -5,6 +5,7 @@
 
 Times are CLOCK_BOOTTIME, as in the journals of the services. `end` is null, and there is no
 result, where the client gave up: then nobody knows whether it was done, or will be.
+An accepted call for a group has its `index`; an offline may have the `outcome`, `seen` at NS.
 """
 
 import json

@@ -6,6 +6,7 @@ the call, and the client goes on under a new number, as a program does that is s
 the next number of the old one would tell the cluster that the lost call is over.
 """
 
+import contextlib
 import random
 import secrets
 import threading
@@ -20,6 +21,7 @@ from .history import now_ns
 # Said of this try, not of the call: not ready, broken, timed out, stopping, no quorum, disk full.
 NO_ANSWERS = (21, 112, 1236, 1460, 1723, 5072, 5073, 5925)
 TRY_SECONDS = 3
+OUTCOME_SECONDS = 0.5  # How long a client waits for the outcome of an offline.
 PAUSE_SECONDS = 0.12  # Between a client's calls, on average.
 
 
@@ -121,18 +123,35 @@ class Worker(threading.Thread):
         start = now_ns()
         end = result = None
         tries = 0
+        more = {}
         try:
             answer, tries = self.caller.call(method, patience, view is None, **params)
             end = now_ns()
             result = view(answer) if view else answer["code"]
+            if kind == "group" and not view:
+                more["index"] = answer["index"]
         except Refused as e:
             end = now_ns()
             result = None if e.code in absent else e.code
         except Gone:
             pass
+        node = self.caller.node
+        if more and op == ["offline"]:
+            more.update(self.outcome(more["index"]))
         self.history.add(client=self.number, kind=kind, key=key, op=op, start=start, end=end,
-                         result=result, node=self.caller.node, tries=tries)
+                         result=result, node=node, tries=tries, **more)
         return result
+
+    def outcome(self, index):
+        """The outcome of a call, and when it was seen; empty if it is not decided soon."""
+        end = time.monotonic() + OUTCOME_SECONDS
+        with contextlib.suppress(Refused, Gone):
+            while time.monotonic() < end:
+                found, _ = self.caller.call("operation.get", 0, False, id=index, ended=True)
+                if found["ended"]:
+                    return {"outcome": found["outcome"], "seen": now_ns()}
+                time.sleep(0.02)
+        return {}
 
     def value(self):
         return f"c{self.number}-{self.calls}"

@@ -16,6 +16,7 @@ from .plan import has
 REFUSAL_SECONDS = 4
 BACKUP_SECONDS = 1  # So old is one at least that is put back.
 FORGOTTEN_SECONDS = 10  # Until a node is a member, or refused for good.
+REWRITE_SECONDS = 15
 VOTERS_SECONDS = 30
 STOP_SECONDS = 100  # An operation under way may take its time.
 # Whatever is broken is healed in this order; what is down is started last.
@@ -232,6 +233,21 @@ class Nemesis:
             if time.monotonic() > end:
                 break  # In containers, where it is tried again and again.
             time.sleep(0.02)
+
+    def do_delete_log(self, nodes):
+        """Delete the files of raft/ under a running node, and kill the node once it has written
+        them again. Its next start shows whether they are whole."""
+        self.cluster.possible("replace", nodes)
+        if not all(self.is_member(n) for n in nodes):
+            raise FaultError("the node is still catching up")
+        files = [file for n in nodes for file in self.cluster.log_folder(n).iterdir()]
+        for file in files:
+            file.unlink(missing_ok=True)
+        # The timeout is no failure: the node may have closed a segment or dropped a snapshot.
+        end = time.monotonic() + REWRITE_SECONDS
+        while not all(file.exists() for file in files) and time.monotonic() < end:
+            time.sleep(0.05)
+        self.do_kill(nodes)
 
     def answers(self, node):
         """A connection proves nothing: a daemon listens before it has read its log."""

@@ -40,7 +40,8 @@ USUAL = ("kill", "kill_daemon", "stop", "freeze", "freeze_daemon", "partition", 
 VERBS = {"slow_disk": "disk", "hang_disk": "disk", "full_disk": "disk", "fail_disk": "disk",
          "partition": "partition", "drop": "drop", "late_words": "drop", "clock": "clock",
          "kill": "kill", "kill_programs": "kill", "stop": "stop", "replace": "replace",
-         "settings": "settings", "rewind": "rewind", "memory": "memory", "corrupt": "corrupt"}
+         "settings": "settings", "rewind": "rewind", "memory": "memory", "corrupt": "corrupt",
+         "delete_log": "replace"}  # Only where a node that has lost its log can be replaced.
 
 
 class Wish(NamedTuple):

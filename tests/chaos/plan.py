@@ -17,7 +17,8 @@ Episode = collections.namedtuple("Episode", "faults seconds peace")
 
 ROLES = ("leader", "owner", "other")
 HEAL_SECONDS = 3
-ENDING = ("kill", "kill_programs", "stop", "fail_disk", "corrupt", "replace", "settings", "rewind")
+ENDING = ("kill", "kill_programs", "stop", "fail_disk", "corrupt", "replace", "settings", "rewind",
+          "delete_log")
 # kind: (how often, options to choose from). The longest lease is 2 s: some freezes and
 # partitions are shorter, some longer.
 KINDS = {
@@ -45,10 +46,11 @@ KINDS = {
     "freeze_monitor": (2, [{}]),
     "rekey": (3, [{}]),
     "revoke": (4, [{"how": how} for how in ("read", "deny", "remove")]),
+    "delete_log": (3, [{}]),
 }
 SECURED = ("rekey", "revoke")  # An open cluster cannot have these.
 # No more than one of these an episode: it needs a majority that is whole.
-CAREFUL = ("fail_disk", "corrupt", "replace", "rewind")
+CAREFUL = ("fail_disk", "corrupt", "replace", "rewind", "delete_log")
 
 
 def targets(rng, names):
@@ -68,6 +70,8 @@ def episode(rng, names, kinds, table=KINDS):
         kind = rng.choices(kinds, weights)[0]
         if kind in CAREFUL and any(f.kind in CAREFUL for f in faults):
             continue
+        if kind == "delete_log" and faults:
+            continue  # Only a healthy node can write its files again.
         whom = [rng.choice((*names, *ROLES))] if kind in CAREFUL else targets(rng, names)
         faults.append(Fault(round(at, 3), kind, whom, rng.choice(table[kind][1])))
         at += rng.expovariate(1 / 0.7)

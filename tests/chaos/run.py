@@ -29,7 +29,7 @@ import time
 import faults
 from faults.identities import User
 
-from . import setup, verdict
+from . import outcomes, setup, verdict
 from .history import History
 from .load import Worker
 from .mixed import plan as mixed_plan
@@ -205,9 +205,13 @@ class Chaos:
         self.wrong += verdict.digests(cluster, 30 * scale)
         if not unrest:
             self.wrong += verdict.running(cluster, self.journals, 10 * scale)
+            self.wrong += outcomes.agree(cluster, history.calls, 60 * scale)
         stood = watch.standstills()
         journals = verdict.Journals(self.journals, nemesis.freezes, stood, scale)
         self.wrong += journals.wrong()
+        self.wrong += outcomes.survivors(history.calls, journals.lives, nemesis.freezes)
+        self.figures.update(outcomes=0 if unrest else len(outcomes.accepted(history.calls)),
+                            offlines=len(outcomes.done_offlines(history.calls)))
         steady = [g for g in journals.gaps if g.group in setup.STEADY]
         self.wrong += [f"group {g.group} did not run for {g.ns / 1e9:.0f} s before "
                        f"{verdict.who(g.after)}" for g in steady
@@ -253,6 +257,7 @@ class Chaos:
                 print(f"           not made: {kind}: {why[:150]}")
             if "rights" in f:
                 print(f"rights     {f['rights']}")
+            print(f"outcomes   {f['outcomes']} compared, {f['offlines']} offlines seen done")
             thaws = f["thaws"]
             print(f"services   {f['lives']} lives, longest gap {f['gap']}")
             print(f"overlap    {len(f['unexpected'])}; after {f['freezes']} freezes {len(thaws)}" +
