@@ -461,6 +461,7 @@ INSTALLED += $(PREFIX)/sbin/holdfast-web $(MANDIR)/man8/holdfast-web.8 $(UNITDIR
     $(PREFIX)/lib/sysusers.d/holdfast.conf $(addprefix $(PREFIX)/lib/holdfast/alerts/,mail webhook)
 INSTALLED += $(PREFIX)/lib/holdfast/holdfast-web-login $(PREFIX)/lib/pam.d/holdfast \
     $(UNITDIR)/holdfast-web-login.socket $(UNITDIR)/holdfast-web-login@.service
+INSTALLED += $(UNITDIR)/libpod-.scope.d/holdfast.conf
 # What holdfast-faults works with: tests/faults, and of tests/chaos what is not for this tree only.
 FAULTS       = $(PREFIX)/lib/holdfast
 FAULTS_PARTS = $(patsubst tests/%,%,$(wildcard tests/faults/*.py) \
@@ -518,6 +519,7 @@ install-files: install-programs install-faults install-python install-docs manua
 	    > $(DESTDIR)$(UNITDIR)/holdfast-web-login@.service
 	chmod 644 $(DESTDIR)$(LIBDIR)/pkgconfig/clusapi.pc \
 	    $(addprefix $(DESTDIR)$(UNITDIR)/holdfast,d.service -web.service -web-login@.service)
+	$(call to,644,scripts/podman-scopes.conf,$(UNITDIR)/libpod-.scope.d/holdfast.conf)
 	$(call to,644,$(PAMFILE),$(PREFIX)/lib/pam.d/holdfast)
 	$(call to,644,packaging/holdfast.sysusers,$(PREFIX)/lib/sysusers.d/holdfast.conf)
 	$(call to,644,$(BUILD)/manuals/holdfast-web.8,$(MANDIR)/man8/holdfast-web.8)
@@ -534,7 +536,7 @@ install-files: install-programs install-faults install-python install-docs manua
 uninstall:
 	rm -f $(addprefix $(DESTDIR),$(INSTALLED))
 	rm -rf $(addprefix $(DESTDIR)$(PYTHONDIR)/holdfast,/__pycache__ /windll/__pycache__)
-	@rmdir $(DESTDIR)$(PREFIX)/include/clusapi $(DESTDIR)$(dir $(SAMPLE)) \
+	@rmdir $(DESTDIR)$(PREFIX)/include/clusapi $(DESTDIR)$(dir $(SAMPLE)) $(DESTDIR)$(UNITDIR)/libpod-.scope.d \
 	    $(addprefix $(DESTDIR)$(PYTHONDIR)/holdfast,/windll /) \
 	    $(addprefix $(DESTDIR)$(DOCDIR)/,$(shell find docs -depth -type d)) $(DESTDIR)$(DOCDIR) \
 	    $(addprefix $(DESTDIR)$(FAULTS),/faults /chaos /drivers /alerts /) 2>/dev/null || true

@@ -42,12 +42,13 @@ def why_not(kind: str) -> str:
 class Engine:
     """A running engine of `kind`, "podman" or "docker", that has IMAGE."""
 
-    def __init__(self, host: Host, kind: str):
+    def __init__(self, host: Host, kind: str, cgroup_manager: str = "cgroupfs"):
         self.host = host
         self.kind = kind
         self.unit = "podman" if kind == "podman" else "engine"
         host.write("/usr/local/sbin/runc", RUNC.replace("RUNC", str(shutil.which("runc"))), 0o755)
-        host.write("/etc/containers/containers.conf", PODMAN_CONF)
+        host.write("/etc/containers/containers.conf",
+                   PODMAN_CONF.replace("cgroupfs", cgroup_manager))
         host.write("/etc/containers/registries.conf",
                    '[[registry]]\nlocation = "127.0.0.1:5000"\ninsecure = true\n')
         host.write("/etc/docker/daemon.json", json.dumps(DOCKER_CONF))

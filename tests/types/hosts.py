@@ -94,6 +94,8 @@ class Host:
         unit = (TOP / "scripts/holdfastd.service.in").read_text()
         self.write("/etc/systemd/system/holdfastd.service",
                    unit.replace("@sbindir@", "/usr/local/sbin"))
+        self.write("/etc/systemd/system/libpod-.scope.d/holdfast.conf",
+                   (TOP / "scripts/podman-scopes.conf").read_text())
         self.write("/etc/holdfast/holdfast.conf", config(self.machine, peers, lease_ms))
         self.write(SECRET_FILE, SECRET, 0o400)
         self.sh("systemctl daemon-reload")

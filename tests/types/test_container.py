@@ -117,6 +117,16 @@ def test_it_is_killed_by_instruction_or_after_its_time(engine, how):
     assert ("within StopTimeout" in box.shown()) == (how == "overdue")
 
 
+@long  # The engine has only a moment to report the status.
+def test_a_kill_during_its_stop_fails_the_operation(engine):
+    box = Box(engine, "StopTimeout=1h",
+              script="trap 'touch /box/stopping' TERM; sleep NUMBER & wait; wait").online()
+    box.do("offline")
+    wait_for((box.folder / "stopping").exists, "it has got its signal")
+    box.node.sh(f"kill -KILL {engine.inspect(box.container)['State']['Pid']}")
+    assert "its stop was cut short" in box.wait("Offline")
+
+
 def test_it_reads_secrets_that_the_engine_is_not_told(engine):
     box = Box(engine, "User=12", "Secrets=pw=open-sesame", "StopTimeout=0",
               script="cat $CREDENTIALS_DIRECTORY/pw >/box/got; sleep NUMBER & wait").online()
@@ -336,3 +346,21 @@ def test_a_node_that_is_cut_off_ends_it_before_another_starts_it(kind):
                  "another node runs it", 60)
         tokens = [int(token) for token in file.read_text().split()]
         assert tokens == sorted(tokens)
+
+
+@pytest.mark.skipif(bool(engines.why_not("podman")), reason=engines.why_not("podman"))
+def test_a_shutdown_leaves_it_running_until_its_dependent_has_stopped():
+    """By default Podman puts a container into a scope, which systemd stops at a shutdown."""
+    script = "trap 'echo container >>/box/stops; exit' TERM; sleep NUMBER & wait"
+    with cluster(1) as (n1,):
+        if not n1.succeeds("systemctl start dbus"):
+            pytest.skip("dbus is not installed")
+        box = Box(Engine(n1, "podman", cgroup_manager="systemd"), "Volumes=/shared:/box",
+                  "StopTimeout=1min", script=script).online()
+        n1.holdfast("resource", "create", f"g{box.name}/user", "--type", "process", "OneShot=on",
+                    "CommandLine=true", "StopCommand=sleep 2; echo user >>/shared/stops",
+                    "StopTimeout=1min")
+        n1.sh(f"holdfast resource depend user --on {box.name}; holdfast resource online user")
+        n1.wait("resource", "user", "Online")
+        n1.machine.reboot()
+        assert n1.sh("cat /shared/stops").split() == ["user", "container"]

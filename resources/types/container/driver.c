@@ -137,20 +137,28 @@ static enum driver_outcome container_offline(struct driver *d)
     uint32_t limit_ms = type_get_dword(d->type, d->newest, "StopTimeout");
     bool at_once = d->instruction != NULL && d->instruction->type == VALUE_UINT &&
                    d->instruction->uint == INSTRUCTION_KILL;
-    bool overdue;
+    bool signaled, overdue;
+    int crash = 0;
 
     if (!holds_find(d->holds, HOLD_PERMIT, NULL))
         return DRIVER_DONE; /* Nothing was created. */
-    overdue = !at_once && custody_recall(d, &facts) && !stop(d, limit_ms);
-    driver_progress(KILL_MS + 3 * ENGINE_GLANCE_MS, "the container to end");
+    signaled = !at_once && custody_recall(d, &facts);
+    overdue = signaled && !stop(d, limit_ms);
+    driver_progress(KILL_MS + 5 * ENGINE_GLANCE_MS, "the container to end");
     holds_end(d->holds, false);
     if (state_ends_within(d, KILL_MS)) {
         output_finish(d);
+        if (signaled && !overdue)
+            crash = state_crash_signal(d, facts.id);
         start_undo(d, ENGINE_GLANCE_MS);
     }
     if (overdue) /* A StopTimeout of 0 asks for the kill. */
         return driver_say(DRIVER_DONE, limit_ms != 0 ? ERROR_RESOURCE_CALL_TIMED_OUT : 0,
                           "killed: the container did not stop within StopTimeout");
+    if (crash != 0 && crash != facts.stop_signal)
+        return driver_deviate(ERROR_PROCESS_ABORTED,
+                              "its stop was cut short: the container was killed by signal %d",
+                              crash);
     return DRIVER_DONE;
 }
 

@@ -2,6 +2,7 @@
 
 #include <errno.h>
 #include <poll.h>
+#include <signal.h>
 #include <unistd.h>
 
 #include "base/clock.h"
@@ -77,21 +78,41 @@ static enum driver_outcome fail_with_status(const json_t *container)
     return driver_fail(ERROR_RESOURCE_FAILED, "the container exited with status %d", status);
 }
 
+static bool shows_exit(const struct engine_answer *a)
+{
+    return a->ok && !json_is_true(member_of(a->body, "State", "Running"));
+}
+
+/* Inspect a container that has exited. The engine learns of that a moment later than the kernel. */
+static struct engine_answer inspect_exited(struct driver *d, const char *id)
+{
+    for (uint64_t end_ms = clock_boot_ms() + ENGINE_GLANCE_MS;; poll(NULL, 0, ASK_AGAIN_MS)) {
+        struct engine_answer a = engine_ask_about(d, "GET", id, "/json", ENGINE_GLANCE_MS);
+
+        if (!a.ok || shows_exit(&a) || clock_boot_ms() >= end_ms)
+            return a;
+    }
+}
+
+int state_crash_signal(struct driver *d, const char *id)
+{
+    struct engine_answer a = inspect_exited(d, id);
+    int number = (int)json_number_value(member_of(a.body, "State", "ExitCode")) - SIGNAL_BASE;
+    bool is_crash = number == SIGKILL || number == SIGSEGV || number == SIGBUS ||
+                    number == SIGILL || number == SIGFPE || number == SIGABRT;
+
+    return shows_exit(&a) && is_crash ? number : 0;
+}
+
 enum driver_outcome state_fail_ended(struct driver *d, const char *id)
 {
-    uint64_t end_ms;
     struct engine_answer a;
 
     driver_progress(3 * ENGINE_GLANCE_MS, "the engine to tell how the container has ended");
     output_finish(d);
-    /* The engine learns of the end a moment later than the kernel. */
-    for (end_ms = clock_boot_ms() + ENGINE_GLANCE_MS;; poll(NULL, 0, ASK_AGAIN_MS)) {
-        a = engine_ask_about(d, "GET", id, "/json", ENGINE_GLANCE_MS);
-        if (a.ok && !json_is_true(member_of(a.body, "State", "Running")))
-            return fail_with_status(a.body);
-        if (!a.ok || clock_boot_ms() >= end_ms)
-            break;
-    }
+    a = inspect_exited(d, id);
+    if (shows_exit(&a))
+        return fail_with_status(a.body);
     return driver_fail(ERROR_RESOURCE_FAILED, "the container's process is gone, and %s",
                        a.ok ? "the engine has not noticed that, or counts processes in another "
                               "PID namespace"

@@ -18,6 +18,9 @@ bool state_ends_within(const struct driver *d, uint32_t wait_ms);
 /* Ask for the health of container `id`. For HEALTH_UNKNOWN and HEALTH_BAD, *ret_text says why; it
  * lives as long as the driver's call. */
 enum health state_health(struct driver *d, const char *id, const char **ret_text);
+/* Get the signal with which container `id`, which has exited, crashed or was killed; 0 if it did
+ * not, or the engine does not answer. Takes up to twice ENGINE_GLANCE_MS. */
+int state_crash_signal(struct driver *d, const char *id);
 /* Fail, and say how the process of container `id` has ended. */
 enum driver_outcome state_fail_ended(struct driver *d, const char *id);
 
