@@ -127,6 +127,16 @@ def test_a_kill_during_its_stop_fails_the_operation(engine):
     assert "its stop was cut short" in box.wait("Offline")
 
 
+def test_it_gets_its_stop_signal_although_its_permit_was_removed(engine):
+    box = Box(engine, "StopTimeout=1min",
+              script="trap 'touch /box/stopped; exit' TERM; sleep NUMBER & wait").online()
+    (permit,) = [mount["Source"] for mount in engine.inspect(box.container)["Mounts"]
+                 if mount["Destination"] == "/.holdfast-permit"]
+    box.node.path(permit).unlink()
+    box.do("offline", "--wait")
+    assert (box.folder / "stopped").exists()
+
+
 def test_it_reads_secrets_that_the_engine_is_not_told(engine):
     box = Box(engine, "User=12", "Secrets=pw=open-sesame", "StopTimeout=0",
               script="cat $CREDENTIALS_DIRECTORY/pw >/box/got; sleep NUMBER & wait").online()

@@ -137,12 +137,13 @@ static enum driver_outcome container_offline(struct driver *d)
     uint32_t limit_ms = type_get_dword(d->type, d->newest, "StopTimeout");
     bool at_once = d->instruction != NULL && d->instruction->type == VALUE_UINT &&
                    d->instruction->uint == INSTRUCTION_KILL;
-    bool signaled, overdue;
+    bool signaled, overdue, unwarned;
     int crash = 0;
 
     if (!holds_find(d->holds, HOLD_PERMIT, NULL))
         return DRIVER_DONE; /* Nothing was created. */
-    signaled = !at_once && custody_recall(d, &facts);
+    signaled = !at_once && (facts.id[0] != '\0' || custody_recall(d, &facts));
+    unwarned = !at_once && !signaled && !state_ends_within(d, 0);
     overdue = signaled && !stop(d, limit_ms);
     driver_progress(KILL_MS + 5 * ENGINE_GLANCE_MS, "the container to end");
     holds_end(d->holds, false);
@@ -155,6 +156,10 @@ static enum driver_outcome container_offline(struct driver *d)
     if (overdue) /* A StopTimeout of 0 asks for the kill. */
         return driver_say(DRIVER_DONE, limit_ms != 0 ? ERROR_RESOURCE_CALL_TIMED_OUT : 0,
                           "killed: the container did not stop within StopTimeout");
+    if (unwarned)
+        return driver_deviate(ERROR_PROCESS_ABORTED,
+                              "killed: the container's stop signal is unknown, since its permit in "
+                              "/run/holdfast-holds cannot be read");
     if (crash != 0 && crash != facts.stop_signal)
         return driver_deviate(ERROR_PROCESS_ABORTED,
                               "its stop was cut short: the container was killed by signal %d",
