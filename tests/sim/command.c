@@ -66,22 +66,22 @@ static void take_property(struct parsed *p, char *name, char *value)
     p->draft.properties.count++;
 }
 
-static void take_instructions(struct parsed *p)
+static void take_instructions(struct parsed *p, uint32_t number)
 {
     proplist_builder_init(&p->instructions, PROPLIST_UTF16);
-    if (proplist_add_dword(&p->instructions, "Sim", 2) != 0)
+    if (proplist_add_dword(&p->instructions, "Sim", number) != 0)
         abort();
     p->draft.instructions.data = p->instructions.bytes.data;
     p->draft.instructions.len = p->instructions.bytes.len;
 }
 
 /* '_' stands for a blank. */
-static void take_expression(struct draft *d, char *value)
+static char *with_blanks(char *value)
 {
     for (char *at = value; *at != '\0'; at++)
         if (*at == '_')
             *at = ' ';
-    d->expression = value;
+    return value;
 }
 
 /* As take_names(), of a level. */
@@ -117,7 +117,7 @@ static void take_member(struct parsed *p, const char *key, char *value)
     else if (strcmp(key, "other") == 0)
         d->other = value;
     else if (strcmp(key, "type") == 0)
-        d->type = value;
+        d->type = with_blanks(value);
     else if (strcmp(key, "flags") == 0)
         d->flags = (uint32_t)number;
     else if (strcmp(key, "node") == 0)
@@ -135,13 +135,13 @@ static void take_member(struct parsed *p, const char *key, char *value)
     else if (strcmp(key, "drain") == 0)
         d->drain = number != 0;
     else if (strcmp(key, "expression") == 0)
-        take_expression(d, value);
+        d->expression = with_blanks(value);
     else if (strcmp(key, "owners") == 0)
         take_names(p, value);
     else if (strcmp(key, "devices") == 0)
         take_devices(p, value);
     else if (strcmp(key, "instructions") == 0)
-        take_instructions(p);
+        take_instructions(p, (uint32_t)number);
     else
         fail("no member of a command: %s", key);
 }

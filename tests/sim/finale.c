@@ -11,6 +11,7 @@
 #include "tests/sim/disk.h"
 #include "tests/sim/keys.h"
 #include "tests/sim/member.h"
+#include "tests/sim/oracle.h"
 #include "tests/sim/schedule.h"
 #include "tests/sim/truth.h"
 
@@ -98,7 +99,10 @@ static const char *unrest_of(const struct cluster *c)
             }
         }
     }
-    return NULL;
+    if (oracle_open_call(c) == 0)
+        return NULL;
+    snprintf(text, sizeof text, "the call [%" PRIu64 "] has no outcome", oracle_open_call(c));
+    return text;
 }
 
 /* What is still going on; NULL: nothing. */

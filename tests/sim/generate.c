@@ -30,6 +30,7 @@ enum feature {
     FEATURE_KEYED,
     FEATURE_LINKED,
     FEATURE_COUNTED,
+    FEATURE_GUESTS,
     FEATURES
 };
 
@@ -47,7 +48,7 @@ static struct {
     [FEATURE_MOMENTS] = {"moments", 150, true},     [FEATURE_SILENT] = {"silent", 80, true},
     [FEATURE_TYPED] = {"typed", 300, true},         [FEATURE_WIRED] = {"wired", 500, true},
     [FEATURE_KEYED] = {"keyed", 400, true},         [FEATURE_LINKED] = {"linked", 300, true},
-    [FEATURE_COUNTED] = {"counted", 300, true},
+    [FEATURE_COUNTED] = {"counted", 300, true},     [FEATURE_GUESTS] = {"guests", 400, true},
 };
 
 bool feature_switch_on(const char *name)
@@ -138,6 +139,7 @@ void profile_choose(struct profile *s, uint64_t seed)
     s->typed = has_feature(seed, FEATURE_TYPED);
     s->linked = has_feature(seed, FEATURE_LINKED);
     s->wired = has_feature(seed, FEATURE_WIRED);
+    s->guests = has_feature(seed, FEATURE_GUESTS);
     s->undated = has_feature(seed, FEATURE_UNDATED);
     /* Below that level only a stopped cluster can change it. */
     s->retimed = has_feature(seed, FEATURE_RETIMED) && s->level >= LIFE_FACTS_LEVEL;
@@ -834,6 +836,8 @@ void schedule_generate(struct schedule *to, uint64_t seed, const struct profile 
     uint64_t fault_gap = rng_chance(&trouble, 250) ? rng_range(&trouble, 200, 1000)
                                                    : rng_range(&trouble, 1000, 8000);
     uint64_t mishap_gap = rng_range(&trouble, 1000, 10000);
+    if (s->guests != 0) /* The episodes bring their own faults, and need guests that run. */
+        fault_gap *= 3;
     for (at = ready; at < DURATION_MS; at += rng_range(&calls, 1, 2 * call_gap))
         workload_call(m, to, at);
     for (at = ready; at < DURATION_MS; at += rng_range(&trouble, 1, 2 * fault_gap))
@@ -863,5 +867,7 @@ void schedule_generate(struct schedule *to, uint64_t seed, const struct profile 
     plan_silent_leaders(to, seed, s);
     plan_recovery(to, seed, s, ready);
     plan_keys(to, seed, s, ready);
+    if (s->guests != 0)
+        episodes_plan(to, ready);
     schedule_sort(to);
 }

@@ -11,7 +11,9 @@
 #include "base/pause.h"
 #include "groupmgr/groupmgr.h"
 #include "resources/monitor/life.h"
+#include "tests/sim/oracle.h"
 #include "tests/sim/redirect.h"
+#include "tests/sim/runs.h"
 #include "tests/sim/sim.h"
 #include "tests/sim/truth.h"
 
@@ -27,6 +29,7 @@ struct running {
     char name[NAME_MAX_], group[NAME_MAX_];
     struct machine *machine;
     struct handler *handler;
+    struct run *run;
     bool ending;   /* Terminated; its processes are on their way out. */
     bool outlives; /* Them, until its machine is off (SelfFencing). */
     struct running *prev, *next;
@@ -96,11 +99,23 @@ static bool is_in_another(const struct machine *a, const struct machine *b)
     return sim.divided && !told && a->left_behind != b->left_behind;
 }
 
+/* Return whether `heir` was created for the guest of `lost` after the node of `lost` was declared
+ * down. Two resources that had one guest before that are the administrator's own doing. */
+static bool takes_claim(const struct run *heir, const struct run *lost)
+{
+    return lost->lost_index != 0 && lost->lost_index < heir->resource && lost->claim[0] != '\0' &&
+           strcmp(lost->claim, heir->claim) == 0;
+}
+
 static void overlap(const struct running *a, const struct running *b)
 {
-    if (is_in_another(a->machine, b->machine))
+    if (a->machine == b->machine || is_in_another(a->machine, b->machine) || !counts(a) ||
+        !counts(b))
         return;
-    if (a->machine != b->machine && strcmp(a->group, b->group) == 0 && counts(a) && counts(b))
+    if (takes_claim(a->run, b->run))
+        fail("%s runs on %s while %s runs the same guest on %s", a->name, a->machine->name, b->name,
+             b->machine->name);
+    if (a->resource == b->resource || strcmp(a->group, b->group) == 0)
         fail("%s runs on %s while %s of the same group runs on %s", a->name, a->machine->name,
              b->name, b->machine->name);
 }
@@ -153,6 +168,7 @@ static void truth_begin(struct handler *h)
     snprintf(r->group, sizeof r->group, "%s", c->group);
     r->machine = sim.current->machine;
     r->handler = h;
+    r->run = run_begin(c, life->operation);
     r->outlives = life->self_fencing;
     r->next = all;
     if (all != NULL)
@@ -179,8 +195,9 @@ void truth_regroup(const struct cluster *c)
     }
 }
 
-static void truth_end(struct running *r)
+static void truth_end(struct running *r, enum run_end end)
 {
+    run_on_end(r->run, end);
     trace(1, "%s process of %s has ended", r->machine->name, r->name);
     if (r->next != NULL)
         r->next->prev = r->prev;
@@ -200,7 +217,7 @@ void truth_on_monitor_gone(struct machine *m)
         if (m->on && r->outlives)
             r->handler = NULL;
         else
-            truth_end(r);
+            truth_end(r, RUN_KILLED);
     }
 }
 
@@ -217,7 +234,8 @@ void truth_forget_tokens(void)
 void truth_release(void)
 {
     while (all != NULL)
-        truth_end(all);
+        truth_end(all, RUN_KILLED);
+    runs_release();
     memset(said, 0, sizeof said);
     truth_forget_tokens();
     truth_heal();
@@ -378,12 +396,12 @@ static void check_in_time(const struct handler *h)
              (unsigned long long)(now_ms - end_ms));
 }
 
-static void gone(struct handler *h)
+static void gone(struct handler *h, enum run_end end)
 {
     check_in_time(h);
     stop_timers(h);
     h->online = false;
-    truth_end(h->running);
+    truth_end(h->running, end);
     h->running = NULL;
 }
 
@@ -406,6 +424,7 @@ static void on_end(uv_timer_t *t)
     if (sim.calm)
         return;
     h->online = false;
+    h->running->run->has_quit = true;
     status(h, HANDLER_ENDED, 0, "it has shut itself down");
 }
 
@@ -456,7 +475,11 @@ static void on_online(uv_timer_t *t)
         h->locked = true;
         h->context->events->locked(true, h->context->data);
     }
-    status(h, HANDLER_ONLINE, 0, "");
+    run_on_online(h->running->run);
+    if (h->running->run->has_lost_memory)
+        status(h, HANDLER_ONLINE, ERROR_RESOURCE_FAILED, "it has booted anew");
+    else
+        status(h, HANDLER_ONLINE, 0, "");
 }
 
 /* A life begins at most once, whatever becomes of daemon and monitor: a report of its end may be on
@@ -489,7 +512,13 @@ static void on_offline(uv_timer_t *t)
 {
     struct handler *h = t->data;
 
+    if (sim.profile.guests != 0 && chance(h->context->must_stop ? 200 : 50)) {
+        gone(h, RUN_DEVIATED);
+        status(h, HANDLER_OFFLINE, ERROR_DISK_FULL, "it was turned off instead");
+        return;
+    }
     if (feature_chance(sim.profile.stays)) {
+        run_on_stay(h->running->run);
         stop_timers(h);
         h->online = true;
         if (chance(sim.profile.dies))
@@ -502,17 +531,18 @@ static void on_offline(uv_timer_t *t)
         status(h, HANDLER_FAILED, ERROR_RESOURCE_FAILED, "did not go down");
         return;
     }
-    gone(h);
+    gone(h, RUN_STOPPED);
     status(h, HANDLER_OFFLINE, 0, "");
 }
 
 static void handler_offline(struct handler *h, const uint8_t *instructions, size_t len)
 {
     /* Who has a budget uses it up, often. */
-    bool hangs = chance(h->context->budget_ms > 0 ? 500 : sim.profile.offline_hangs);
+    bool dawdles = h->context->budget_ms > 0 && (sim.profile.guests == 0 || h->context->must_stop);
+    bool hangs = chance(dawdles ? 500 : sim.profile.offline_hangs);
 
-    (void)instructions;
-    (void)len;
+    run_on_stop(h->running->run, instruction_of(instructions, len), h->context->destination);
+    oracle_judge_instruction(h->running->run);
     if (h->context->destination != NULL && strcmp(h->context->destination, h->context->node) == 0)
         fail("%s is to move from %s to %s", h->context->resource, h->context->node,
              h->context->destination);
@@ -524,7 +554,7 @@ static void on_terminated(uv_timer_t *t)
 {
     struct handler *h = t->data;
 
-    gone(h);
+    gone(h, RUN_KILLED);
     status(h, HANDLER_OFFLINE, 0, "");
 }
 
@@ -585,6 +615,21 @@ bool truth_runs(uint64_t resource, uint32_t node)
         if (r->resource == resource && r->machine == host_of(node))
             return true;
     return false;
+}
+
+bool truth_is_active(uint64_t resource)
+{
+    for (const struct running *r = all; r != NULL; r = r->next)
+        if (r->resource == resource && counts(r))
+            return true;
+    return false;
+}
+
+void truth_on_node_down(uint32_t node, uint64_t index)
+{
+    for (const struct running *r = all; r != NULL; r = r->next)
+        if (r->machine == host_of(node) && r->run->lost_index == 0)
+            r->run->lost_index = index;
 }
 
 bool truth_has_said(uint64_t resource, uint32_t node, enum handler_status status)

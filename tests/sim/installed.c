@@ -1,12 +1,12 @@
-/* The types that are installed on a machine (node/installed.h). All resources are of type Dummy,
- * which comes and goes. Without the feature `typed`, nodes say nothing of their types. */
+/* The types that are installed on a machine (node/installed.h). The type Dummy comes and goes.
+ * Without the feature `typed`, nodes say nothing of their types. */
 #include "node/installed.h"
 
 #include <stdlib.h>
 
 #include "base/memory.h"
 #include "tests/sim/redirect.h"
-#include "tests/sim/sim.h"
+#include "tests/sim/runs.h"
 
 enum { LOOK_EVERY_MS = 3000 };
 
@@ -19,14 +19,17 @@ struct installed {
 
 static void on_look(uv_timer_t *timer)
 {
-    static const char *const names[] = {"Dummy", "Other"};
+    static const char *const plain[] = {"Dummy", "Other"};
+    static const char *const with_guests[] = {"Dummy", SERVICE_TYPE, GUEST_TYPE};
+    const char *const *names = sim.profile.guests != 0 ? with_guests : plain;
     struct installed *i = timer->data;
     unsigned first = sim.current->machine->lacks_type ? 1 : 0;
+    unsigned count = (sim.profile.guests != 0 ? 3 : 2) - first;
 
-    i->set = (struct type_set){.digest =
-                                   type_names_digest(&(struct name_list){names + first, 2 - first}),
-                               .names = names + first,
-                               .count = 2 - first};
+    i->set =
+        (struct type_set){.digest = type_names_digest(&(struct name_list){names + first, count}),
+                          .names = names + first,
+                          .count = count};
     i->looked(i->data);
 }
 

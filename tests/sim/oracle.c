@@ -12,6 +12,7 @@
 #include <string.h>
 
 #include "base/error.h"
+#include "groupmgr/state/level.h"
 #include "node/daemon.h"
 #include "tests/sim/command.h"
 #include "tests/sim/truth.h"
@@ -163,6 +164,25 @@ static void judge_outcome(const struct cluster *c, const struct resource *r, con
         forget_told(r->group->id);
 }
 
+/* A resource starts only on a possible owner that has its type. */
+static void judge_owner(const struct cluster *c, const struct command *cmd, const struct event *e)
+{
+    const struct resource *r = cluster_resource(c, e->id);
+
+    if (r == NULL || e->from == e->to || e->to != RESOURCE_ONLINE_PENDING ||
+        r->state != RESOURCE_ONLINE_PENDING || r->group->owner != e->node ||
+        cluster_level(c) < PLANNED_START_LEVEL)
+        return;
+    bool may_own = r->possible == NULL;
+    for (unsigned i = 0; !may_own && i < r->possible_count; i++)
+        may_own = r->possible[i] == e->node;
+    /* A start may have fallen due just before the node said that the type is gone. */
+    if (!may_own ||
+        (cmd->kind != COMMAND_NODE_TYPES && !node_has_type(cluster_node(c, e->node), r->type)))
+        fail("[%" PRIu64 "] %s is started on n%u, which may not own it", e->index, r->name,
+             e->node);
+}
+
 static void judge_resource(const struct cluster *c, const struct event *e)
 {
     const struct resource *r = cluster_resource(c, e->id);
@@ -260,16 +280,22 @@ static void judge(const struct cluster *c, const struct command *cmd, const stru
     oracle_judge_once(index, cmd, reply, changed && !may_change);
     if (!is_refusal(reply->code) && reply->index == index)
         note_promise(c, cmd);
-    if (cmd->kind == COMMAND_RESOURCE_MOVE && reply->code == 0)
+    if ((cmd->kind == COMMAND_RESOURCE_MOVE || cmd->kind == COMMAND_GROUP_RENAME) &&
+        reply->code == 0)
         truth_regroup(c);
     for (unsigned i = 0; i < cluster_change_count(c); i++) {
         const struct event *e = cluster_change(c, i);
         /* What fell due just before the call was still wanted then. */
         if (takes_back(cmd->kind) && e->command == COMMAND_TICK)
             continue;
-        if (e->object == OBJECT_RESOURCE)
+        if (e->object == OBJECT_RESOURCE) {
             judge_resource(c, e);
+            judge_owner(c, cmd, e);
+        }
     }
+    /* Below that level the API guards claims, and the clients here pass it by. */
+    if (cmd->kind == COMMAND_NODE_DOWN && reply->code == 0 && cluster_level(c) >= DOUBLE_RUN_LEVEL)
+        truth_on_node_down(cmd->node_down.node, index);
     if (cmd->kind == COMMAND_NODE_DOWN && reply->code == 0)
         judge_death(cmd);
     if (cmd->kind == COMMAND_NODE_UP && reply->code == 0 && reply->index == index)
@@ -387,6 +413,7 @@ void oracle_on_alone(const struct machine *survivor, uint32_t epoch)
         return;
     }
     newest = epoch;
+    oracle_forget_outcomes();
     annals[epoch].inherits = true;
     for (uint32_t id = 1; id <= sim.profile.machines; id++) {
         struct machine *m = &sim.machines[id];
@@ -430,6 +457,7 @@ static void first_applied(struct annals *a, const struct cluster *c, const struc
     judge(c, cmd, reply, is_due, changed);
     oracle_judge_level(c, cmd, reply->code);
     oracle_judge_leaving(c);
+    oracle_judge_outcomes(c, cmd, reply);
     oracle_note_keys(c);
     oracle_judge_death(c, cmd, reply->code);
     oracle_judge_fencing(c, cmd, reply->index == index ? reply->code : ERROR_ALREADY_EXISTS,
@@ -471,6 +499,8 @@ static void watch(struct annals *a, struct cluster *c, uint64_t stamp_ms, const 
                              .reply_index = ret->index};
     if (!first) {
         compare(a, c, cmd, ret, r.digest);
+        if (current)
+            oracle_compare_outcomes(c);
         return;
     }
     trace(cmd->kind == COMMAND_PULSE || cmd->kind == COMMAND_TICK ? 2 : 1,
@@ -552,6 +582,7 @@ void oracle_init(void)
 
 void oracle_release(void)
 {
+    oracle_forget_outcomes();
     while (told_offline != NULL)
         forget_told(told_offline->group);
     for (uint32_t e = 0; e <= EPOCHS_MAX; e++)

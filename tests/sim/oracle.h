@@ -56,6 +56,17 @@ void oracle_before_edit(const struct cluster *c, const struct command *cmd, stru
 void oracle_judge_edit(const struct cluster *c, const struct command *cmd,
                        const struct reply *reply, const struct edit_watch *before);
 
+/* oracle_outcome.c: the first node has applied a command; another node has. */
+void oracle_judge_outcomes(const struct cluster *c, const struct command *cmd,
+                           const struct reply *reply);
+void oracle_compare_outcomes(const struct cluster *c);
+struct run;
+/* A handler is told to stop `r`. */
+void oracle_judge_instruction(const struct run *r);
+/* Get the index of a call that has no outcome although its operation has ended; 0: none. */
+uint64_t oracle_open_call(const struct cluster *c);
+void oracle_forget_outcomes(void);
+
 /* oracle_leave.c: the first node has applied a command. */
 void oracle_judge_leaving(const struct cluster *c);
 void oracle_forget_leaving(void);

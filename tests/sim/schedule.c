@@ -93,6 +93,7 @@ static const struct {
     NUMBER(typed),
     NUMBER(linked),
     NUMBER(wired),
+    NUMBER(guests),
 };
 #undef NUMBER
 enum { NUMBERS = sizeof numbers / sizeof numbers[0] };
@@ -150,6 +151,7 @@ bool schedule_read(struct schedule *s, FILE *from)
             s->profile.stays = s->profile.ends = 0;
             s->profile.typed = 0;
             s->profile.linked = 0;
+            s->profile.guests = 0;
             continue;
         }
         if (sscanf(line, "profile %31s %u", name, &value) == 2) {

@@ -53,6 +53,9 @@ void workload_fencing_call(struct model *m, struct schedule *s, uint64_t at_ms);
 /* A name of something that was created; "" if there is nothing. */
 const char *model_resource(struct model *m);
 
+/* episodes.c: add the steps of the feature `guests`, from `at_ms` on. */
+void episodes_plan(struct schedule *to, uint64_t at_ms);
+
 /* step.c */
 void step_run(const char *text);
 /* A call was answered: what somebody was waiting for before he goes on. */

@@ -159,6 +159,7 @@ struct profile {
     unsigned typed; /* 1: nodes say which types they have (installed.c). */
     unsigned linked; /* 1: nodes say which interfaces they have (adapters.c). */
     unsigned wired; /* 1: raft uses the product's transport (raft_wire.c). */
+    unsigned guests; /* 1: there are guests, and their calls are disturbed (episodes.c). */
 };
 
 struct sim {

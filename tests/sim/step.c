@@ -31,13 +31,26 @@ static struct machine *leader(void)
     return NULL;
 }
 
-/* "n3", "leader"; NULL: nobody. */
+/* Get the owner of a group, as the leader knows it; NULL: there is no leader, or no such group. */
+static struct machine *owner_of(const char *group)
+{
+    const struct machine *boss = leader();
+    const struct group *g = NULL;
+
+    if (boss != NULL)
+        g = cluster_group_by_name(replica_cluster(boss->daemon->daemon->replica), group);
+    return g != NULL ? host_of(g->owner) : NULL;
+}
+
+/* "n3", "leader", "owner:GROUP"; NULL: nobody. */
 static struct machine *who(const struct words *w, unsigned position)
 {
     const char *name = position < w->count ? w->word[position] : "";
 
     if (strcmp(name, "leader") == 0)
         return leader();
+    if (strncmp(name, "owner:", strlen("owner:")) == 0)
+        return owner_of(name + strlen("owner:"));
     return name[0] == 'n' ? machine_of((uint32_t)atoi(name + 1)) : NULL;
 }
 
@@ -78,6 +91,18 @@ static void verb_cut(const struct words *w)
 
     if (a != NULL && b != NULL)
         link_cut(a->id, b->id);
+}
+
+static void verb_isolate(const struct words *w)
+{
+    const struct machine *m = who(w, 1);
+
+    for (uint32_t id = 1; m != NULL && id <= sim.profile.machines; id++) {
+        if (id == m->id)
+            continue;
+        link_cut(m->id, id);
+        link_cut(id, m->id);
+    }
 }
 
 static void verb_mend(const struct words *w)
@@ -472,6 +497,7 @@ static const struct {
 } verbs[] = {
     {"part", verb_part, 2, true},
     {"cut", verb_cut, 3, true},
+    {"isolate", verb_isolate, 2, true},
     {"mend", verb_mend, 1, false},
     {"network", verb_network, 2, true},
     {"off", verb_off, 2, true},

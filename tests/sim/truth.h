@@ -10,6 +10,10 @@
 /* Of a node, by its id: on its machine. */
 bool truth_runs(uint64_t resource, uint32_t node);
 bool truth_runs_anything(uint32_t node);
+/* Return whether the resource runs on any machine, and is not frozen there. */
+bool truth_is_active(uint64_t resource);
+/* The command with this index has declared the node down. */
+void truth_on_node_down(uint32_t node, uint64_t index);
 struct machine;
 /* Something there is not over with its lease: it has a TerminateBudget, or needs a reset. */
 bool truth_outlives_lease(const struct machine *m);

@@ -137,6 +137,7 @@ struct model {
     } groups[GROUPS_MAX_];
     unsigned groups_made; /* Names go on; slots are used again. */
     unsigned count;
+    unsigned instructions; /* The last one that a call was given: runs.h. */
     char last_name[24];
 };
 
@@ -306,7 +307,7 @@ static void append_arg(struct model *m, struct model_group *g, char arg, char *l
         break;
     case 'I':
         if (rng_chance(r, 300))
-            append(line, " instructions=1");
+            append(line, " instructions=%u", ++m->instructions);
         break;
     case 'H':
         append(line, " other=%s", some_group(m)->name);
