@@ -207,6 +207,40 @@ static void describe_incomplete(const struct finder *f, const struct fold *fold,
 const struct group_rule attention_incomplete_rule = {ATTENTION_GROUP_INCOMPLETE, BY_CAUSE, true,
                                                      is_incomplete, describe_incomplete};
 
+static bool has_lost_state(const struct finder *f, struct finding *found)
+{
+    const struct resource *r = standing_lost_state(found->group);
+
+    (void)f;
+    if (r == NULL)
+        return false;
+    found->since_ms = r->since_ms;
+    return true;
+}
+
+static void describe_lost_state(const struct finder *f, const struct fold *fold,
+                                struct attention_item *item)
+{
+    const struct resource *r = standing_lost_state(fold->oldest.group);
+    const char *loss = arena_printf(f->a, "%s of %s was not resumed on %s: %s", r->name,
+                                    r->group->name, owner_name(f, fold),
+                                    r->status_text != NULL ? r->status_text : "its state is lost");
+
+    item->detail = fold_with_names(f, fold, loss);
+    item->text = fold_is_one(fold)
+                     ? arena_printf(f->a, "resource %s", loss)
+                     : arena_printf(f->a, "%s run without the state that they were to resume",
+                                    fold_subject(f, fold));
+    item->advice = arena_printf(f->a,
+                                "check its data as after a power failure, then acknowledge the "
+                                "loss with `holdfast resource online %s`",
+                                shell_word(r->name).text);
+    item->resource = fold_is_one(fold) ? r->name : NULL;
+}
+
+const struct group_rule attention_state_lost_rule = {ATTENTION_STATE_LOST, BY_OWNER, true,
+                                                     has_lost_state, describe_lost_state};
+
 static bool is_queued(const struct finder *f, struct finding *found)
 {
     const struct operation *op = &found->group->operation;

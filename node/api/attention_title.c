@@ -24,6 +24,7 @@ static const struct {
     [ATTENTION_GROUP_LATE] = {"@ is still changing", "@ are still changing"},
     [ATTENTION_GROUP_FAILING] = {"@ keeps failing", "@ keep failing"},
     [ATTENTION_GROUP_INCOMPLETE] = {"@ runs only in part", "@ run only in part"},
+    [ATTENTION_STATE_LOST] = {"@ has lost its state", "@ have lost their state"},
     [ATTENTION_MAINTENANCE_OVERDUE] = {"@ is still down in maintenance",
                                        "@ are still down in maintenance"},
     [ATTENTION_REFUSED_BY] = {"@ does not accept this node", NULL},
@@ -190,6 +191,9 @@ static void offer_for_group(const struct finder *f, struct attention_item *item,
         offer(item, arena_printf(f->a, "Start %s", it), "group.online", g->name);
     else if (item->kind == ATTENTION_GROUP_INCOMPLETE)
         offer_for_lack(f, item, standing_culprit(g));
+    else if (item->kind == ATTENTION_STATE_LOST)
+        offer(item, alone ? "Acknowledge" : arena_printf(f->a, "Acknowledge for %s", it),
+              "resource.online", standing_lost_state(g)->name);
     else if (item->kind == ATTENTION_FAILOVERS_USED_UP)
         offer(item, arena_printf(f->a, "Give %s all failovers again", it), "group.online", g->name);
 }

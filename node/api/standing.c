@@ -63,6 +63,14 @@ const struct resource *standing_culprit(const struct group *g)
     return NULL;
 }
 
+const struct resource *standing_lost_state(const struct group *g)
+{
+    for (unsigned i = 0; i < g->resource_count; i++)
+        if (resource_has_lost_state(g->resources[i]))
+            return g->resources[i];
+    return NULL;
+}
+
 bool standing_has_failed_as_planned(const struct group *g)
 {
     for (unsigned i = 0; i < g->resource_count; i++)

@@ -27,6 +27,8 @@ bool standing_has_failed_as_planned(const struct group *g);
 bool standing_is_overdue(const struct group *g, uint64_t now_ms);
 /* Get the first resource of `g` that is not as wanted; NULL: all are. */
 const struct resource *standing_culprit(const struct group *g);
+/* Get the first resource of `g` that has lost its state; NULL: none has. */
+const struct resource *standing_lost_state(const struct group *g);
 /* Return whether `n` is off for maintenance: it was paused, and then stopped in order. */
 bool standing_is_off_as_planned(const struct node *n);
 bool standing_owns_groups(const struct cluster *c, const struct node *n);

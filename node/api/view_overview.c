@@ -164,6 +164,8 @@ static void gather_tiles(struct overview *o)
             standing = (struct standing){SIGN_WARNING, "keeps failing"};
             o->failing++;
         }
+        if (standing.sign == SIGN_OK && standing_lost_state(g) != NULL)
+            standing = (struct standing){SIGN_WARNING, "has lost its state"};
         found[o->tile_count++] = (struct tile){g, standing, card_of(o, g), false};
         o->signs[standing.sign]++;
         o->unconfirmed += standing.sign == SIGN_CRITICAL && g->state == GROUP_OFFLINE &&

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/error.h"
 #include "net/msgpack.h"
 #include "node/api/standing.h"
 #include "node/api/streaks.h"
@@ -411,6 +412,31 @@ Test(attention_group, a_group_that_stays_down_in_maintenance_becomes_a_warning)
     cr_expect_str_eq(item->actions[0].label, "End the maintenance");
     cr_expect(overview_says("1 group is not as wanted"));
     order(COMMAND_GROUP_OFFLINE, "db");
+    care_expect_keys(&t, "");
+}
+
+Test(attention_group, a_lost_state_is_a_warning_until_it_is_acknowledged)
+{
+    care_group(&t, "mail", NULL, 0);
+    order(COMMAND_RESOURCE_RESTART, "mail");
+    care_report(&t, "mail", REPORT_OFFLINE, NULL);
+    const struct resource *r = cluster_resource_by_name(t.cluster, "mail");
+    const struct report booted = {.resource = r->id,
+                                  .operation = r->operation,
+                                  .event = REPORT_ONLINE,
+                                  .code = ERROR_RESOURCE_FAILED,
+                                  .text = "its save was cut short"};
+    care_apply(&t, &(struct command){.kind = COMMAND_REPORT,
+                                     .report = {.node = A,
+                                                .incarnation = care_node(&t, A)->incarnation,
+                                                .reports = {&booted, 1}}});
+    const struct attention_item *item = care_expect(&t, key_of("state-lost", "mail"),
+                                                    "was not resumed on a: its save was cut short");
+    cr_expect_eq(item->severity, SEVERITY_WARNING);
+    cr_expect_str_eq(item->title, "mail has lost its state");
+    cr_expect_str_eq(item->actions[0].method, "resource.online");
+    cr_expect_not(overview_says("All is well"));
+    order(COMMAND_RESOURCE_ONLINE, "mail");
     care_expect_keys(&t, "");
 }
 

@@ -189,7 +189,8 @@ bool look_is_common(const struct web *web, const struct value *item)
         "drain-failed",      "fencing-failed", "no-fence-device",     "node-draining",
         "node-paused",       "node-unsteady",  "group-ending",        "group-queued",
         "failovers-used-up", "maintenance",    "group-failing",       "group-incomplete",
-        "node-off",          "group-late",     "maintenance-overdue", "disk-unguarded"};
+        "node-off",          "group-late",     "maintenance-overdue", "disk-unguarded",
+        "state-lost"};
 
     for (size_t i = 0; i < sizeof kinds / sizeof kinds[0]; i++)
         if (value_is_str(value_get(item, "kind"), kinds[i]))
