@@ -387,6 +387,8 @@ static void while_offline_pending(struct executor *x, struct local *l, const str
         after_stay(x, l, r);
     else if (r->fail_requested)
         monitor_fail(x->monitor, r->id, r->operation);
+    else
+        executor_withdraw_stop(x, l, r);
 }
 
 /* Report an embedded failure (something within the running resource failed), or its end. Report it

@@ -45,6 +45,8 @@ struct local {
     uint64_t instructions_of; /* and they were of this operation; 0: there were none. */
     bool stop_timeout_told;   /* This daemon has given the monitor the StopTimeout, */
     uint32_t stop_timeout_ms; /* and this was its value. */
+    uint64_t configured;      /* The `changed_index` of the resource at that time. */
+    uint64_t withdrawn;       /* The last stop that this daemon has withdrawn; 0: none. */
     UT_hash_handle hh;
 };
 
@@ -122,6 +124,8 @@ void executor_go_on_looking(struct executor *x);
 /* Order the monitor to start `r`, or to take it offline, in the life that the state gives it. */
 void executor_order_online(struct executor *x, struct local *l, const struct resource *r);
 void executor_order_offline(struct executor *x, struct local *l, const struct resource *r);
+/* If the move for which `r` is stopping was cancelled or undone, tell the monitor, once. */
+void executor_withdraw_stop(struct executor *x, struct local *l, const struct resource *r);
 /* If the monitor does not have the present StopTimeout of `r`, give it the properties of `r`. Call
  * this for a resource that may be running. */
 void executor_tell_stop_timeout(struct executor *x, struct local *l, const struct resource *r);

@@ -3,6 +3,7 @@
 
 #include "base/bytes.h"
 #include "groupmgr/next_stop.h"
+#include "groupmgr/state_paths.h"
 #include "net/address.h"
 #include "net/msgpack.h"
 #include "node/executor_private.h"
@@ -32,8 +33,9 @@ static void write_properties(const struct resource *r, struct bytes *out)
     }
 }
 
-/* Note that the monitor gets the present StopTimeout of `r`. Returns whether the monitor may have
- * had a different value until now. Returns false if the type has no such property. */
+/* Note that the monitor gets the present StopTimeout of `r`, and the other properties for its stop.
+ * Returns whether the monitor may have had different values until now. Returns false if the type
+ * has no StopTimeout. */
 static bool note_stop_timeout(struct local *l, const struct resource *r)
 {
     const struct type *t = type_find(r->type);
@@ -43,7 +45,8 @@ static bool note_stop_timeout(struct local *l, const struct resource *r)
     if (t == NULL || type_find_property(t, "StopTimeout") == NULL)
         return false;
     ms = stop_timeout_of(t, r);
-    known = l->stop_timeout_told && l->stop_timeout_ms == ms;
+    known = l->stop_timeout_told && l->stop_timeout_ms == ms && l->configured == r->changed_index;
+    l->configured = r->changed_index;
     l->stop_timeout_told = true;
     l->stop_timeout_ms = ms;
     return !known;
@@ -73,12 +76,25 @@ void executor_tell_instructions(struct executor *x, struct local *l, const struc
                      id != 0 ? op->instructions_len : 0);
 }
 
+/* Get the list of groupmgr/state_paths.h as an array, which borrows `items`. */
+static struct value state_paths_of(const struct resource *r, struct value items[STATE_PATHS_MAX])
+{
+    struct value list = {.type = VALUE_ARRAY, .items = items};
+
+    for (const char *path; (path = resource_state_path(r, list.len)) != NULL; list.len++)
+        items[list.len] =
+            (struct value){.type = VALUE_STR, .str = path, .len = (uint32_t)strlen(path)};
+    return list;
+}
+
 void executor_order_online(struct executor *x, struct local *l, const struct resource *r)
 {
     const struct operation *op = &r->group->operation;
     /* A queued operation's instructions do not apply yet, and a failover has them only for stops.
      */
     bool runs = operation_runs(op) && op->kind != OPERATION_FAILOVER;
+    struct value paths[STATE_PATHS_MAX];
+    const struct value state_paths = state_paths_of(r, paths);
     struct bytes properties = BYTES_INIT;
 
     write_properties(r, &properties);
@@ -95,6 +111,8 @@ void executor_order_online(struct executor *x, struct local *l, const struct res
         .budget_ms = r->budget_ms,
         .self_fencing = r->fenced_by_self,
         .properties = &properties,
+        .state_paths = state_paths.len > 0 ? &state_paths : NULL,
+        .last_run = resource_last_run(r),
         .instructions = runs ? op->instructions : NULL,
         .instructions_len = runs ? op->instructions_len : 0,
     };
@@ -155,6 +173,17 @@ void executor_order_offline(struct executor *x, struct local *l, const struct re
     l->ordered_online = false;
     l->instructions_told = false; /* The monitor drops them if the resource stays online. */
     order_stop(x, l, r, stop);
+}
+
+void executor_withdraw_stop(struct executor *x, struct local *l, const struct resource *r)
+{
+    const struct operation *op = &r->group->operation;
+
+    if (op->kind != OPERATION_MOVE || !(op->cancelled || op->stayed) ||
+        l->withdrawn == r->operation)
+        return;
+    l->withdrawn = r->operation;
+    monitor_withdraw(x->monitor, r->id, r->operation);
 }
 
 /* ---------------------------------------------------------------- winding down */

@@ -104,6 +104,9 @@ struct monitor_order {
     const struct bytes *properties; /* Encoded map: name -> string, integer or array of strings. */
     const uint8_t *instructions;    /* 16-bit property list; NULL. */
     size_t instructions_len;
+    /* As in struct handler_context. A monitor that is too old ignores both. */
+    const struct value *state_paths;
+    uint64_t last_run;
 };
 
 /* An order to take a resource offline. Everything is copied. */
@@ -163,6 +166,10 @@ void monitor_configure(struct monitor *m, uint64_t id, const struct bytes *prope
  * are none any more. They apply if the lease ends before an offline order comes. Does nothing if
  * the monitor is too old for this. */
 void monitor_instruct(struct monitor *m, uint64_t id, const uint8_t *instructions, size_t len);
+/* Say that the move for which a resource is stopping, by the order `operation`, was cancelled or
+ * undone. The handler may then abort the stop, and stay online. Does nothing if the monitor is too
+ * old for this. */
+void monitor_withdraw(struct monitor *m, uint64_t id, uint64_t operation);
 /* Treat the resource as failed: terminate it, then report FAILED. */
 void monitor_fail(struct monitor *m, uint64_t id, uint64_t operation);
 /* Pause or resume the alive checks of a resource (maintenance), if `operation` is the order that it

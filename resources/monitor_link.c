@@ -609,6 +609,11 @@ bool monitor_knows_instruct(const struct monitor *m)
     return m->revision >= 8;
 }
 
+bool monitor_knows_withdraw(const struct monitor *m)
+{
+    return m->revision >= 8;
+}
+
 bool monitor_takes_insistence(const struct monitor *m)
 {
     return m->revision >= 8;

@@ -167,6 +167,19 @@ void monitor_instruct(struct monitor *m, uint64_t id, const uint8_t *instruction
     message_order(m, "instruct", &message);
 }
 
+void monitor_withdraw(struct monitor *m, uint64_t id, uint64_t operation)
+{
+    struct message message;
+    struct sink *s;
+
+    if (monitor_conn(m) == NULL || !monitor_knows_withdraw(m))
+        return;
+    s = message_begin(&message, 2);
+    sink_kv_uint(s, "id", id);
+    sink_kv_uint(s, "operation", operation);
+    message_order(m, "withdraw", &message);
+}
+
 void monitor_fail(struct monitor *m, uint64_t id, uint64_t operation)
 {
     struct message message;

@@ -20,6 +20,8 @@ void monitor_order_write(const struct monitor_order *order, struct sink *s)
     uint32_t more = order->budget_ms != 0;
 
     more += order->self_fencing;
+    more += order->state_paths != NULL;
+    more += order->last_run != 0;
     sink_map(s, 11 + more);
     sink_kv_uint(s, "id", order->id);
     sink_kv_uint(s, "operation", order->operation);
@@ -37,6 +39,20 @@ void monitor_order_write(const struct monitor_order *order, struct sink *s)
         sink_kv_uint(s, "budget_ms", order->budget_ms);
     if (order->self_fencing)
         sink_kv_bool(s, "self_fencing", true);
+    if (order->last_run != 0)
+        sink_kv_uint(s, "last_run", order->last_run);
+    if (order->state_paths != NULL) {
+        sink_str(s, "state_paths");
+        sink_value(s, order->state_paths);
+    }
+}
+
+static bool is_list_of_texts(const struct value *v)
+{
+    for (uint32_t i = 0; v->type == VALUE_ARRAY && i < v->len; i++)
+        if (v->items[i].type != VALUE_STR)
+            return false;
+    return v->type == VALUE_ARRAY;
 }
 
 uint32_t monitor_order_read(const struct value *v, struct bytes *ret_bytes,
@@ -57,10 +73,12 @@ uint32_t monitor_order_read(const struct value *v, struct bytes *ret_bytes,
         !value_get_bin(v, "properties", &properties, &len) ||
         !value_get_bin(v, "instructions", &o.instructions, &o.instructions_len))
         return ERROR_INVALID_PARAMETER;
-    if (o.operation == 0)
+    o.state_paths = value_get(v, "state_paths");
+    if (o.operation == 0 || (o.state_paths != NULL && !is_list_of_texts(o.state_paths)))
         return ERROR_INVALID_PARAMETER;
     value_get_u32(v, "budget_ms", &o.budget_ms);
     value_get_bool(v, "self_fencing", &o.self_fencing);
+    value_get_uint(v, "last_run", &o.last_run);
     /* Nothing writes to these bytes, although the cast drops `const`. */
     *ret_bytes = (struct bytes){(uint8_t *)(uintptr_t)properties, len, len};
     o.properties = ret_bytes;

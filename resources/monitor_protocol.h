@@ -9,13 +9,15 @@
  *                    after_crash: monitor_follows_crash()}
  *   online     {id, operation, token, name, group, type, pending_timeout_ms,
  *               looks_alive_ms, is_alive_ms, properties: bin, instructions: bin,
- *               budget_ms, self_fencing}         the last two only if not 0 or false
+ *               budget_ms, self_fencing, state_paths: [text...], last_run}
+ *                                             the last four only if not 0, false or NULL
  *   offline    {id, next, pending_timeout_ms, instructions: bin, properties: bin,
  *               destination, destination_host, may_stay, insists}
  *                                             properties: the present ones, if known; the last
  *                                             four only if not NULL or false (revisions 6, 8)
  *   configure  {id, properties: bin}          the present ones, for the next stop (revision 5)
  *   instruct   {id, instructions: bin}        for a stop at the end of the lease (revision 8)
+ *   withdraw   {id, operation}                monitor_withdraw() (revision 8)
  *   fail       {id, operation}
  *   terminate  {id}
  *   watch      {id, operation, watched}
@@ -56,7 +58,7 @@
  *   6            knows `destination` and `may_stay`; tells `ended` and `obstacle`; runs drivers
  *   7            knows controls with a time, an output, and the codes of programs
  *   8            tells with `code` that a start or stop has not gone as it was told; knows
- *                `instruct` and `insists`
+ *                `instruct`, `insists`, `withdraw`, `state_paths` and `last_run`
  *
  * A monitor that does not know `budget_ms` uses 0: it ends resources sooner than the other nodes
  * expect, which is safe. One that does not know `may_stay` has no type that could stay. A daemon

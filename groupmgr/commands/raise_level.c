@@ -13,6 +13,7 @@
 #include "groupmgr/state/property.h"
 #include "groupmgr/state/refuse.h"
 #include "groupmgr/state/session.h"
+#include "groupmgr/state/state_path_list.h"
 #include "groupmgr/state/transition.h"
 
 /* Refuse a level. Name the nodes that do not know the level, as many as fit into the reply's
@@ -66,6 +67,8 @@ void level_enter(struct cluster *c, uint32_t level)
         struct resource_record *r = resource_record(g->group.resources[i]);
 
         resource_private_adopt(r, level);
+        if (r->resource.operation != 0) /* A guest may have been saved at the former level. */
+            state_paths_add(c, r);
         if (level >= RETRY_FAILED_LEVEL && r->resource.state != RESOURCE_FAILED)
             timer_set(c, &r->retry, 0);
         digest_touch(c, &r->tracked); /* Levels differ in how the digest is made. */

@@ -15,6 +15,7 @@
 #include "groupmgr/state/refused_nodes.h"
 #include "groupmgr/state/resource_claim.h"
 #include "groupmgr/state/settings_text.h"
+#include "groupmgr/state/state_path_list.h"
 #include "groupmgr/state/transition.h"
 #include "groupmgr/state/type_descriptions.h"
 
@@ -116,6 +117,22 @@ uint32_t apply_resource_delete(struct cluster *c, const struct command *cmd, str
     return 0;
 }
 
+/* Like resource_properties_set(), but keep the old values that still matter. */
+static bool properties_change(const struct cluster *c, struct resource_record *r,
+                              const struct property_list *list)
+{
+    bool for_handler;
+
+    if (!resource_runs(r))
+        return resource_properties_set(c, r, list);
+    in_force_keep(c, r, list);
+    state_paths_add(c, r);
+    for_handler = resource_properties_set(c, r, list);
+    state_paths_add(c, r);
+    in_force_settle(c, r);
+    return for_handler;
+}
+
 uint32_t apply_resource_set(struct cluster *c, const struct command *cmd, struct reply *reply)
 {
     struct resource_record *r;
@@ -139,9 +156,7 @@ uint32_t apply_resource_set(struct cluster *c, const struct command *cmd, struct
                      cmd->settings.described.len);
     if (resource_may_still_run(&r->resource))
         claim_keep(c, r);
-    in_force_keep(c, r, &cmd->settings.properties);
-    for_handler = resource_properties_set(c, r, &cmd->settings.properties);
-    in_force_settle(c, r);
+    for_handler = properties_change(c, r, &cmd->settings.properties);
     if (!persistent_is_all(cmd)) {
         refusals_clear(c, r); /* With new settings, the handler may accept nodes that it refused. */
         room_need_less(c, group_record(r->resource.group));

@@ -17,6 +17,7 @@
 #include "groupmgr/state/transition.h"
 
 #include "groupmgr/state/full_table.h" /* Must be the last include. */
+#include "groupmgr/state/state_path_list.h"
 
 /* From this level on, the GUID of a group or resource stands for its name. So a handle of the C API
  * means its own object, whatever is renamed or created meanwhile. */
@@ -437,6 +438,7 @@ static void resource_free(struct cluster *c, struct resource_record *r)
     resource_set_text(&r->resource, NULL);
     free(r->resource.obstacle);
     free(r->former_claim);
+    state_paths_forget(r);
     free(r->resource.providers);
     free(r->resource.expression);
     free(r->resource.possible);

@@ -100,6 +100,9 @@ struct resource_record {
     bool waits; /* The start was given up, since a provider would not start. The start is planned
                  * again once a provider starts. */
     char *former_claim; /* Claim that it ran with on a lost node; NULL: the one that is set. */
+    char **state_paths; /* See groupmgr/state_paths.h. */
+    unsigned state_path_count;
+    uint64_t last_run;                   /* See resource_last_run(). */
     struct resource_record **dependents; /* In an order that differs between replicas. */
     unsigned dependent_count;
     struct timer restart, retry;

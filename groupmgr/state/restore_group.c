@@ -12,6 +12,7 @@
 #include "groupmgr/state/property.h"
 #include "groupmgr/state/refused_nodes.h"
 #include "groupmgr/state/session.h"
+#include "groupmgr/state/state_path_list.h"
 #include "groupmgr/state/waiting.h"
 
 /* ----------------------------------------------------------------- groups */
@@ -237,6 +238,7 @@ static bool resource_read_life(struct field_reader *r, struct resource_record *r
     resource_set_text(res, read_str(r, "status_text"));
     res->obstacle = xstrdup(read_str(r, "obstacle"));
     record->former_claim = xstrdup(read_str(r, "former_claim"));
+    state_paths_read(r, record);
     record->plan = (enum plan)read_uint(r, "plan", PLAN_CYCLE);
     record->plan_cause = (enum cause)read_uint(r, "plan_cause", CAUSE_COUNT - 1);
     record->waits = read_bool(r, "waits");

@@ -11,6 +11,7 @@
 #include "groupmgr/state/fields.h"
 #include "groupmgr/state/node_types.h"
 #include "groupmgr/state/outcome_store.h"
+#include "groupmgr/state/state_path_list.h"
 #include "groupmgr/state/type_descriptions.h"
 
 static void why_fields(const void *object, struct field_writer *w)
@@ -253,6 +254,7 @@ static void resource_fields(const void *object, struct field_writer *w)
     field_str(w, "status_text", r->status_text);
     field_str(w, "obstacle", r->obstacle);
     field_str(w, "former_claim", record->former_claim);
+    state_paths_write(record, w);
     field_uint(w, "plan", (uint64_t)record->plan);
     field_uint(w, "plan_cause", (uint64_t)record->plan_cause);
     field_bool(w, "waits", record->waits);

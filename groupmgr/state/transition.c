@@ -11,6 +11,7 @@
 #include "groupmgr/state/network.h"
 #include "groupmgr/state/predicates.h"
 #include "groupmgr/state/resource_claim.h"
+#include "groupmgr/state/state_path_list.h"
 #include "groupmgr/state/waiting.h"
 
 struct why why_now(const struct cluster *c, enum cause cause)
@@ -200,6 +201,7 @@ static void resource_move(struct cluster *c, struct resource_record *r, enum res
         free(res->obstacle);
         res->obstacle = NULL;
     }
+    state_paths_follow(c, r, from);
     /* A plan is done once its state is reached. */
     if (!resource_runs(r))
         r->plan &= ~(unsigned)PLAN_STOP;

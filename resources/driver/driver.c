@@ -298,6 +298,9 @@ static bool read_order(struct driver *d, uint64_t offset)
     d->dir = text_in(order, "dir");
     d->id = value_number(order, "id");
     d->token = value_number(order, "token");
+    d->run = value_number(order, "run");
+    d->last_run = value_number(order, "last_run");
+    d->state_paths = value_get(order, "state_paths");
     d->budget_ms = (uint32_t)value_number(order, "budget_ms");
     if (!value_get_u32(order, "kill_after_ms", &d->kill_after_ms))
         d->kill_after_ms = d->budget_ms;
@@ -372,6 +375,8 @@ static int serve(struct driver *d, const struct driver_ops *ops)
             call = (struct driver_call){0}; /* An older monitor sends fewer members. */
             if (recv(GUARDIAN_DRIVER_LINK, &call, sizeof call, 0) <= 0)
                 return 0; /* The monitor is gone, and the guardian ends everything. */
+            if (call.verb == DRIVER_WITHDRAW) /* Its stop is over. */
+                continue;
             answer.number = call.number;
             outcome = carry_out(d, ops, &call);
             online = leaves_online(&call, outcome);

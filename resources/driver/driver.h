@@ -34,6 +34,7 @@ struct driver {
     const char *dir; /* The monitor's folder. */
     uint64_t id;
     uint64_t token;                 /* Fencing token of the group. */
+    uint64_t run, last_run;         /* As in struct handler_context; 0 from an old monitor. */
     uint32_t budget_ms;             /* TerminateBudget. */
     uint32_t kill_after_ms;         /* Use driver_time_left_ms(). */
     bool must_stop;                 /* Use driver_must_stop(). */

@@ -204,6 +204,19 @@ static uint32_t order_instruct(struct host *h, const struct value *params)
     return 0;
 }
 
+static uint32_t order_withdraw(struct host *h, const struct value *params)
+{
+    uint64_t id, operation;
+    struct unit *u;
+
+    if (!value_get_uint(params, "id", &id) || !value_get_uint(params, "operation", &operation))
+        return ERROR_INVALID_PARAMETER;
+    u = find_unit(h, id);
+    if (u != NULL)
+        unit_withdraw(u, operation);
+    return 0;
+}
+
 static uint32_t order_fail(struct host *h, const struct value *params)
 {
     uint64_t id, operation;
@@ -319,6 +332,7 @@ static void host_on_request(struct rpc_conn *c, struct rpc_request *r, const cha
         {"watch", order_watch},
         {"configure", order_configure},
         {"instruct", order_instruct},
+        {"withdraw", order_withdraw},
         {"try_watchdog", NULL}, /* These two send their own replies. */
         {"control", NULL},
     };

@@ -16,6 +16,19 @@ static const char *copy(struct life *l, const char *s)
     return s == NULL ? "" : arena_strndup(&l->arena, s, strlen(s));
 }
 
+static const struct value *copy_texts(struct life *l, const struct value *list)
+{
+    struct value *own = arena_alloc(&l->arena, (1 + (size_t)list->len) * sizeof *own);
+
+    own[0] = (struct value){.type = VALUE_ARRAY, .items = own + 1, .len = list->len};
+    for (uint32_t i = 0; i < list->len; i++) {
+        const char *text = copy(l, list->items[i].str);
+
+        own[1 + i] = (struct value){.type = VALUE_STR, .str = text, .len = (uint32_t)strlen(text)};
+    }
+    return own;
+}
+
 static void refuse(struct life *l, uint32_t code, const char *text)
 {
     l->code = code;
@@ -78,6 +91,10 @@ struct life *life_new(const struct unit_env *env, const struct monitor_order *or
     c->resource = copy(l, order->name);
     c->id = order->id;
     c->token = order->token;
+    c->run = order->operation;
+    c->last_run = order->last_run;
+    if (order->state_paths != NULL)
+        c->state_paths = copy_texts(l, order->state_paths);
     c->budget_ms = order->budget_ms;
     c->kill_after_ms = order->budget_ms != 0 ? (uint32_t)life_hard_ms(l) : 0;
     if (env->cgroup_prefix != NULL)
@@ -116,6 +133,7 @@ void life_set_destination(struct life *l, const char *node, const char *host)
 {
     l->context.destination = node != NULL ? copy(l, node) : NULL;
     l->context.destination_host = host != NULL ? copy(l, host) : NULL;
+    l->context.withdrawn = false;
 }
 
 void life_instruct(struct life *l, const uint8_t *instructions, size_t len)

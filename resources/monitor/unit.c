@@ -459,6 +459,16 @@ void unit_instruct(struct unit *u, const uint8_t *instructions, size_t len)
         life_instruct(u->life, instructions, len);
 }
 
+void unit_withdraw(struct unit *u, uint64_t operation)
+{
+    if (operation != u->operation || u->state != MONITOR_OFFLINE_PENDING ||
+        u->life->context.destination == NULL || u->life->context.withdrawn)
+        return;
+    u->life->context.withdrawn = true;
+    if (u->life->ops->withdraw != NULL)
+        u->life->ops->withdraw(u->handler);
+}
+
 void unit_fail(struct unit *u, uint64_t operation, uint32_t code, const char *text)
 {
     if (operation == u->operation && unit_is_live(u) && u->state != MONITOR_TERMINATING)

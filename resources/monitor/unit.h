@@ -57,6 +57,8 @@ void unit_configure(struct unit *u, const uint8_t *properties, size_t len);
 /* Store the instructions for a stop at the end of the lease. A stop that is under way keeps its
  * own. */
 void unit_instruct(struct unit *u, const uint8_t *instructions, size_t len);
+/* See monitor_withdraw(). Does nothing unless the stop `operation` is under way. */
+void unit_withdraw(struct unit *u, uint64_t operation);
 /* Terminate the resource, then report FAILED. Does nothing if `operation` is not the present
  * one. */
 void unit_fail(struct unit *u, uint64_t operation, uint32_t code, const char *text);

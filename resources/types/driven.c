@@ -354,6 +354,7 @@ const struct handler_ops driven_handler = {
     .open = driven_open,
     .online = driven_online,
     .offline = driven_offline,
+    .withdraw = driven_withdraw,
     .stop_ms = driven_stop_ms,
     .waits_for = driven_waits_for,
     .terminate = driven_terminate,

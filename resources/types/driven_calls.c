@@ -26,6 +26,14 @@ static enum driver_verb next_verb(const struct handler *h)
     return h->knows ? h->check : DRIVER_FIND;
 }
 
+void driven_withdraw(struct handler *h)
+{
+    const struct driver_call word = {DRIVER_WITHDRAW, h->call.number, h->order};
+
+    if (h->call.verb == DRIVER_OFFLINE && h->context->withdrawn)
+        send(h->link, &word, sizeof word, MSG_DONTWAIT | MSG_NOSIGNAL);
+}
+
 void driven_call_next(struct handler *h)
 {
     if (driven_is_over(h) || !h->ready || h->call.verb != 0 || next_verb(h) == 0)
@@ -35,6 +43,7 @@ void driven_call_next(struct handler *h)
     h->heard = 0;
     /* If the call is lost, the driver is silent, and is replaced. */
     send(h->link, &h->call, sizeof h->call, MSG_DONTWAIT | MSG_NOSIGNAL);
+    driven_withdraw(h); /* The call may repeat that of a driver which has crashed. */
     expect_message(h, 0);
 }
 

@@ -62,6 +62,8 @@ void driven_end(struct handler *h, bool tidy, const char *text);
 
 /* Give the driver its next call, if it is idle and there is one. */
 void driven_call_next(struct handler *h);
+/* Tell the driver if the stop that it works on is withdrawn. */
+void driven_withdraw(struct handler *h);
 /* Kill the driver; driven_on_exited() starts the next one. */
 void driven_replace(struct handler *h);
 /* Read one message for each turn of the loop: a driver that never stops talking cannot keep the

@@ -6,7 +6,7 @@
  *
  *   {type, node, group, resource, dir, cgroup, id, token, budget_ms, properties,
  *    instruction: a number or a text, if one was given, destination, destination_host,
- *    state_paths, kill_after_ms, must_stop}
+ *    state_paths, kill_after_ms, must_stop, run, last_run}
  *
  * The first order is that to come online. After an upgrade a monitor is older than the drivers
  * that it starts: numbers stay, members are only added at the end, and each side ignores what it

@@ -37,7 +37,7 @@ static void encode(const struct handler_context *c, const struct value *properti
     struct sink *s = &m.sink;
 
     msgpack_sink_init(&m, order);
-    sink_map(s, instruction->type != VALUE_NIL ? 15 : 14);
+    sink_map(s, instruction->type != VALUE_NIL ? 18 : 17);
     sink_kv_str(s, "type", c->type_name);
     sink_kv_str(s, "node", c->node);
     sink_kv_str(s, "group", c->group);
@@ -46,11 +46,15 @@ static void encode(const struct handler_context *c, const struct value *properti
     sink_kv_str(s, "cgroup", c->cgroup);
     sink_kv_uint(s, "id", c->id);
     sink_kv_uint(s, "token", c->token);
+    sink_kv_uint(s, "run", c->run);
+    sink_kv_uint(s, "last_run", c->last_run);
     sink_kv_uint(s, "budget_ms", c->budget_ms);
     sink_kv_uint(s, "kill_after_ms", c->kill_after_ms);
     sink_kv_bool(s, "must_stop", c->must_stop);
     sink_kv_str(s, "destination", c->destination);
     sink_kv_str(s, "destination_host", c->destination_host);
+    sink_str(s, "state_paths");
+    sink_value(s, c->state_paths != NULL ? c->state_paths : &(struct value){.type = VALUE_ARRAY});
     sink_str(s, "properties");
     sink_value(s, properties != NULL ? properties : &(struct value){.type = VALUE_MAP});
     if (instruction->type != VALUE_NIL) {

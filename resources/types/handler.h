@@ -76,6 +76,8 @@ struct handler_context {
     const char *resource;
     uint64_t id;
     uint64_t token;     /* Fencing token of the group. */
+    uint64_t run;       /* A number that rises with each start of the resource. */
+    uint64_t last_run;  /* Of a guest: the last `run` that came online; 0: none is known. */
     const char *cgroup; /* Path of a cgroup that this life may make; NULL: none. */
     uint32_t budget_ms; /* Time to end the resource after the end of the lease; 0: at once. */
     /* When the monitor kills the resource, counted from the end of the lease; at most `budget_ms`.
@@ -91,6 +93,10 @@ struct handler_context {
     /* During offline(): the node that the group moves to, and its host. NULL: it does not move.
      * This is the plan when the stop begins: if that node fails, the group goes elsewhere. */
     const char *destination, *destination_host;
+    bool withdrawn; /* During offline(): the move to `destination` was cancelled or undone. */
+    /* An array of texts: the values of StatePath with which the resource may have run or stopped
+     * since it last came online. NULL: none. */
+    const struct value *state_paths;
     const struct value *properties; /* Checked against the type, required ones are there. */
     const struct value *newest;     /* The properties as they were last set before the stop. If a
                                      * property takes effect with the next stop, read it from
@@ -116,6 +122,9 @@ struct handler_ops {
      * still going on: then report nothing for online() any more. If the instructions are malformed,
      * ends with FAILED and ERROR_INVALID_DATA. */
     void (*offline)(struct handler *h, const uint8_t *instructions, size_t len);
+    /* The context's `withdrawn` has become true. A handler that can abort its stop does so, and
+     * answers offline() with STAYS_ONLINE. May be NULL. */
+    void (*withdraw)(struct handler *h);
     /* Get the time, in ms, that the resource's properties allow for stopping after offline(). The
      * monitor expects no progress during this time. NULL: 0. */
     uint64_t (*stop_ms)(const struct handler *h);

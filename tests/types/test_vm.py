@@ -55,6 +55,23 @@ class Vm(Guest):
         self.must("online")
         self.wait_until_it_counts()
 
+    def loses_its_memory(self):
+        """Starts it. Gives what `cluster status` says of the loss, and acknowledges that."""
+        boots = self.boots()
+        done = self.call("online", "--wait")
+        assert done.returncode != 0 and "has lost its state" in done.stderr
+        self.wait_until_it_counts()
+        (told,) = self.losses()
+        assert self.boots() == boots + 1
+        self.must("online")
+        assert self.losses() == []
+        return told
+
+    def losses(self):
+        items = self.n1.machine.try_run("holdfast", "cluster", "status").stdout.split("!")
+        items = [" ".join(item.split()) for item in items]
+        return [item for item in items if f"of {self.group} was not resumed" in item]
+
     def offline(self, instruction=None):
         self.must("offline", instruction=instruction)
         assert self.places() == []
@@ -160,7 +177,7 @@ def test_a_saved_guest_goes_on_elsewhere_but_never_from_an_old_state(nodes, vm):
     vm.offline("turn-off")
     saved.write_bytes(old)  # As a former owner would that was frozen just before its rename.
     vm.file("*.ran").with_suffix(".saving").write_bytes(old)  # Whole, but never committed.
-    vm.online()
+    assert "its save was cut short" in vm.loses_its_memory()
     assert vm.boots() == 2 and vm.states() == []
 
 
@@ -218,7 +235,8 @@ def test_a_guest_that_cannot_be_stopped_as_asked_runs_on(nodes, new_vm):
     assert "without StatePath" in vm.refuses("offline", instruction="save")
     vm.wait_until_it_counts()
     assert vm.boots() == 1 and vm.places() == ["n1"]
-    vm.offline()  # By force.
+    vm.refuses("offline")
+    assert "the guest was turned off" in vm.n1.holdfast("events") and vm.places() == []
 
 
 def test_a_state_outlives_a_driver_a_missing_folder_and_a_restore_that_fails(vm):
@@ -304,6 +322,46 @@ def runs_on_with_its_memory(vm, node):
     vm.n1.wait("group", vm.group, "Online")
     vm.wait_until_it_counts()
     assert vm.boots() == 1 and vm.places() == [node.name] and vm.states() == []
+    assert vm.losses() == []
+
+
+def test_a_cancel_aborts_a_migration_whose_target_hangs(nodes, new_vm):
+    vm = new_vm("LiveMigration=on", "OfflineAction=turn-off")
+    vm.online()
+    pids = vm.pids(vm.n1)
+    with libvirt_waits(nodes[1], "prepare") as arrives:
+        vm.call("move", "--to=n2")
+        arrives()
+        vm.n1.sh(f"kill -STOP {vm.drivers()[0]}")  # Its successor must hear of the cancel, too.
+        vm.n1.holdfast("group", "cancel", vm.group)
+        vm.crash_driver()
+        runs_on_with_its_memory(vm, vm.n1)
+    wait_for(lambda: "None" in vm.virsh(f"domjobinfo {vm.name}"), "libvirt has given up", 60)
+    assert vm.pids(vm.n1) == pids
+    vm.move(nodes[1])
+    runs_on_with_its_memory(vm, nodes[1])
+
+
+def test_a_migration_that_hangs_is_aborted_when_its_move_is_undone(nodes, vm):
+    vm.n1.write("/shared/refuses", """#!/bin/sh
+        case $1 in
+        online) touch /tmp/up ;;
+        offline) until [ -e /tmp/refuse ]; do sleep 0.05; done; exit 75 ;;
+        terminate) rm -f /tmp/up ;;
+        *) [ -e /tmp/up ] ;;
+        esac""")
+    vm.n1.sh("chmod +x /shared/refuses")
+    vm.n1.holdfast("resource", "create", f"{vm.group}/refuses", "--type", "script",
+                   "ScriptFilepath=/shared/refuses", "StopTimeout=600000")
+    vm.online()
+    with libvirt_waits(nodes[1], "prepare") as arrives:
+        vm.call("move", "--to=n2", instruction="live-migrate")
+        arrives()
+        vm.n1.sh("touch /tmp/refuse")
+        runs_on_with_its_memory(vm, vm.n1)
+    assert "the live migration to n2 was aborted" in vm.n1.holdfast("events")
+    vm.n1.holdfast("resource", "offline", "refuses", "--force", "--wait")
+    wait_for(lambda: "None" in vm.virsh(f"domjobinfo {vm.name}"), "libvirt has given up", 60)
 
 
 def test_a_guest_comes_back_from_a_migration_that_is_cancelled_or_redirected(nodes, new_vm):
@@ -349,6 +407,89 @@ def test_a_stop_that_interrupts_a_resumption_saves_the_guest_again(vm):
     vm.wait("Offline")
     vm.online()
     assert vm.boots() == 1 and vm.states() == []
+
+
+def test_a_guest_keeps_its_memory_when_state_path_is_changed(nodes, vm):
+    other = f"{vm.state_path}.other"
+    vm.n1.sh(f"mkdir {other}")
+    vm.online()
+    with libvirt_waits(vm.n1, "stopped") as arrives:
+        vm.call("move", "--to=n2")
+        arrives()
+        vm.set(f"StatePath={other}")
+    runs_on_with_its_memory(vm, nodes[1])
+    vm.offline()
+    vm.set(f"StatePath={vm.state_path}")
+    vm.n1.sh(f"mv {other} {other}.away")
+    assert "cannot read its former StatePath" in vm.refuses("online")
+    vm.offline()
+    vm.n1.sh(f"mv {other}.away {other}")
+    vm.online()
+    assert vm.boots() == 1 and not list(vm.n1.path(other).glob("*.saved"))
+
+
+def test_a_state_that_a_start_did_not_see_is_reported_and_never_resumed(vm):
+    vm.online()
+    vm.offline()
+    vm.n1.sh(f"mv {vm.state_path} {vm.state_path}.away; mkdir {vm.state_path}")
+    assert "has no files of its last run" in vm.loses_its_memory()
+    vm.offline("turn-off")
+    vm.n1.sh(f"rm -r {vm.state_path}; mv {vm.state_path}.away {vm.state_path}")
+    assert "has no files of its last run" in vm.loses_its_memory()
+    assert vm.states() == []
+
+
+@long
+def test_a_state_in_a_former_state_path_that_is_read_only_is_kept(nodes, vm):
+    vm.online()
+    vm.offline()
+    vm.n1.sh(f"mkdir {vm.state_path}.other")
+    vm.set(f"StatePath={vm.state_path}.other")
+    vm.move(nodes[1])
+    for node in nodes:
+        node.sh(f"mount --bind -o ro {vm.state_path} {vm.state_path}")
+    assert "make it writable" in vm.refuses("online")
+    vm.offline()
+    for node in nodes:
+        node.sh(f"umount {vm.state_path}")
+    vm.online()
+    assert vm.boots() == 1
+
+
+@long
+def test_a_saved_state_is_set_aside_when_domain_names_another_guest(nodes, vm):
+    other = Guest(nodes, f"{vm.name}b")
+    vm.online()
+    vm.offline()
+    vm.set(f"Domain={other.xml}")
+    vm.refuses("online")
+    (told,) = vm.losses()
+    assert "set aside" in told and "no files" not in told
+    vm.offline("turn-off")
+    vm.set(f"Domain={vm.xml}")
+    assert "set aside" in vm.loses_its_memory()
+
+
+@long
+def test_an_unavoidable_stop_takes_the_gentlest_way_that_works():
+    unsavable = {"</devices>": "<shmem name='x'><model type='ivshmem-plain'/>"
+                               "<size unit='M'>1</size></shmem></devices>"}
+    with cluster(1) as hosts:
+        give_libvirt(hosts)
+        saved = Vm(hosts, "OfflineAction=shut-down", "StopTimeout=300")
+        shut_down = Vm(hosts, changes=unsavable)
+        turned_off = Vm(hosts, "StopTimeout=300", changes=unsavable)
+        for vm in (saved, shut_down, turned_off):
+            vm.online()
+        for vm in (saved, turned_off):
+            vm.press(vm.n1, "i")
+            wait_for(lambda vm=vm: "ignoring" in vm.console(), "it ignores the power button")
+        hosts[0].sh("systemctl restart holdfastd")
+        for vm in (shut_down, turned_off):
+            wait_for(vm.losses, "the loss is reported", 120)
+        runs_on_with_its_memory(saved, hosts[0])
+        assert "goodbye" in shut_down.console() and "shut down instead" in shut_down.losses()[0]
+        assert "turned off instead" in turned_off.losses()[0]
 
 
 # ------------------------------------------------------------------ what is found
@@ -398,8 +539,7 @@ def test_a_paused_copy_without_the_ticket_is_not_resumed(vm):
     vm.wait_until_it_counts()
     vm.virsh(f"suspend {vm.name}")
     vm.n1.write(f"{vm.state_path}/{vm.name}.1.moved-7", "")  # Of another copy.
-    vm.online()
-    assert vm.boots() == 2
+    assert "live migration" in vm.loses_its_memory()
 
 
 @long
@@ -408,8 +548,13 @@ def test_libvirts_own_saved_state_is_not_resumed(vm):
     vm.wait_until_it_counts()
     vm.virsh(f"managedsave {vm.name}")
     vm.set(f"Domain={vm.name}")
-    vm.online()
-    assert vm.boots() == 2
+    assert "managed save image" in vm.loses_its_memory()
+
+
+@long
+def test_the_loss_of_a_guest_that_is_found_paused_is_reported(vm):
+    vm.virsh(f"create --paused {vm.xml}")
+    assert "found paused" in vm.loses_its_memory()
 
 
 @pytest.mark.parametrize("wrong, said", [

@@ -9,14 +9,14 @@
 
 /* ------------------------------------------------------- the note in a `ran` */
 
-enum note_line { NOTE_ID, NOTE_GROUP, NOTE_RESOURCE, NOTE_LOSS };
+enum note_line { NOTE_ID, NOTE_RUN, NOTE_GROUP, NOTE_RESOURCE, NOTE_LOSS };
 
 const char *resumption_note(const struct guest *g, const char *loss)
 {
     struct driver *d = g->driver;
 
-    return arena_printf(&d->call, "%" PRIu64 "\n%s\n%s\n%s", d->id, d->group, d->resource,
-                        loss != NULL ? loss : "");
+    return arena_printf(&d->call, "%" PRIu64 "\n%" PRIu64 "\n%s\n%s\n%s", d->id, d->run, d->group,
+                        d->resource, loss != NULL ? loss : "");
 }
 
 static const char *note_line(const struct state *s, const char *note, enum note_line line)
@@ -35,6 +35,25 @@ static bool is_own(const struct driver *d, const struct state *s, const struct s
     return strtoull(note_line(s, note, NOTE_ID), NULL, 10) == d->id &&
            (strcmp(note_line(s, note, NOTE_GROUP), d->group) == 0 ||
             strcmp(note_line(s, note, NOTE_RESOURCE), d->resource) == 0);
+}
+
+/* Get the run of this resource that has made the `ran` among `files`; 0: it is not known. */
+static uint64_t run_of(const struct driver *d, const struct state *s,
+                       const struct state_files *files)
+{
+    const char *note = state_note(s, files->newest[STATE_RAN].path);
+
+    return is_own(d, s, files) ? strtoull(note_line(s, note, NOTE_RUN), NULL, 10) : 0;
+}
+
+/* Return whether the guest has run since it left `files`: at that time this directory could not be
+ * read, or another node had its own directory of the same name. */
+static bool is_superseded(const struct driver *d, const struct state *s,
+                          const struct state_files *files)
+{
+    uint64_t run = run_of(d, s, files);
+
+    return run != 0 && run < d->last_run;
 }
 
 /* -------------------------------------------------------------------- finding */
@@ -86,6 +105,7 @@ struct search {
     const char *former;                               /* A former StatePath; NULL: none. */
     const char *unread;                               /* Why one cannot be read; NULL: all can. */
     bool is_new; /* The guest has not run or stopped with the present StatePath. */
+    bool has_last_run; /* There is a `ran` that may be from the last run of the guest. */
 };
 
 static bool read_folder(struct resumption *r, struct search *search, const struct state *s)
@@ -123,8 +143,7 @@ static void read_former_folders(struct resumption *r, struct search *search, str
 }
 
 /* Take what the folder at `position` says. Rule 3 of state.h holds across the folders. */
-static enum driver_outcome consider(struct resumption *r, const struct search *search,
-                                    unsigned position)
+static enum driver_outcome consider(struct resumption *r, struct search *search, unsigned position)
 {
     const struct state *s = &r->folders[position];
     const struct state_files *files = &search->files[position];
@@ -137,6 +156,9 @@ static enum driver_outcome consider(struct resumption *r, const struct search *s
                            "restore; if the guest runs nowhere, remove its files there, or keep "
                            "its state as docs/types/vm.md says",
                            files->later);
+    if (is_superseded(r->guest->driver, s, files))
+        return DRIVER_DONE;
+    search->has_last_run |= ran->path != NULL;
     if (r->source == NULL && state != NULL && state->token >= search->ran) {
         r->source = s;
         r->files = *files;
@@ -156,10 +178,12 @@ static enum driver_outcome consider(struct resumption *r, const struct search *s
 static enum driver_outcome judge_change(struct resumption *r, const struct search *search,
                                         const struct state *present)
 {
-    bool is_in_present = r->source != NULL && r->source->folder == present->folder;
+    /* Without the number of its run, is_superseded() could not judge the state. */
+    bool is_doubtful = search->is_new && r->source != NULL &&
+                       r->source->folder == present->folder &&
+                       run_of(r->guest->driver, r->source, &r->files) == 0;
 
-    /* A token lasts for many starts on one node, so it cannot tell which of the two came later. */
-    for (unsigned i = 0; search->is_new && is_in_present && &r->folders[i] != r->source; i++)
+    for (unsigned i = 0; is_doubtful && &r->folders[i] != r->source; i++)
         if (search->files[i].newest[STATE_RAN].token >= resumable(&r->files)->token)
             return driver_say(DRIVER_NOWHERE, ERROR_INVALID_STATE,
                               "%s may be older than the guest's last run with StatePath %s; remove "
@@ -173,17 +197,46 @@ static enum driver_outcome judge_change(struct resumption *r, const struct searc
         return DRIVER_DONE; /* The guest's last stop has used the present folder. */
     /* If StatePath was changed while the guest ran, this may be a failover away from dead storage,
      * which must not wait for an operator. */
-    if (search->unread != NULL && search->is_new && search->ran == 0)
+    if (search->unread != NULL && search->is_new)
         return driver_say(DRIVER_NOT_HERE, ERROR_NOT_FOUND,
                           "%s; the guest may have a saved state there: mount the folder, or make "
                           "it empty to boot anew",
                           search->unread);
-    if (search->unread != NULL)
-        r->loss = search->unread;
-    else if (search->ran == 0)
-        r->loss = arena_printf(present->arena, "its former StatePath %s has none of its files",
-                               search->former);
+    r->loss = search->unread;
     return DRIVER_DONE;
+}
+
+/* Return whether this resource last ran another guest, because Domain was changed since. */
+static bool had_other_guest(const struct resumption *r)
+{
+    for (unsigned i = 0; i < r->folder_count; i++) {
+        struct state s = r->folders[i];
+        const struct state_guest *other = NULL;
+        struct state_files files;
+
+        driver_progress(CONNECTION_CALL_MS, "the directory %s", s.folder);
+        for (state_other_guests(&s, &other); other != NULL; other = other->next) {
+            s.guest = other->name;
+            if (state_read(&s, &files) && is_own(r->guest->driver, &s, &files))
+                return true;
+        }
+    }
+    return false;
+}
+
+/* Each run with a StatePath leaves a `ran`. If this node does not see that file, it would not see a
+ * saved state either. */
+static void miss_last_run(struct resumption *r)
+{
+    struct driver *d = r->guest->driver;
+    const struct value *paths = d->state_paths;
+
+    if (d->last_run != 0 && paths != NULL && paths->len > 0 && paths->items[0].str[0] == '/' &&
+        !had_other_guest(r))
+        r->loss = arena_printf(&d->call,
+                               "%s has no files of its last run; check that the directory is "
+                               "mounted, and that all nodes share it",
+                               paths->items[0].str);
 }
 
 enum driver_outcome resumption_find(struct guest *g, struct resumption *ret)
@@ -206,6 +259,8 @@ enum driver_outcome resumption_find(struct guest *g, struct resumption *ret)
         outcome = consider(ret, &search, i);
     if (outcome == DRIVER_DONE && search.former != NULL)
         outcome = judge_change(ret, &search, &present);
+    if (outcome == DRIVER_DONE && ret->source == NULL && ret->loss == NULL && !search.has_last_run)
+        miss_last_run(ret);
     return outcome;
 }
 
@@ -282,10 +337,13 @@ enum driver_outcome resumption_use_up(const struct resumption *r, const char *lo
     return DRIVER_DONE;
 }
 
-void resumption_begin(const struct resumption *r)
+/* A former StatePath may be read-only. The start must then fail before it makes a `ran` in the
+ * present one, or the state would no longer count. */
+enum driver_outcome resumption_begin(const struct resumption *r)
 {
-    if (r->source != NULL)
-        state_mark(r->source, STATE_RESUMING); /* If this fails, so will resumption_use_up(). */
+    if (r->source != NULL && !state_mark(r->source, STATE_RESUMING))
+        return fail_to_note(r->source);
+    return DRIVER_DONE;
 }
 
 void resumption_end(const struct resumption *r)

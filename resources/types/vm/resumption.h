@@ -35,7 +35,7 @@ enum driver_outcome resumption_set_aside(const struct resumption *r, const char 
 enum driver_outcome resumption_use_up(const struct resumption *r, const char *loss);
 /* Mark the time in which only the held guest has its memory: from before resumption_use_up() until
  * the guest runs. If the guest is killed meanwhile, the next start tells of the loss. */
-void resumption_begin(const struct resumption *r);
+enum driver_outcome resumption_begin(const struct resumption *r);
 void resumption_end(const struct resumption *r);
 /* Get the note for a `ran` of this resource; `loss` may be NULL. */
 const char *resumption_note(const struct guest *g, const char *loss);

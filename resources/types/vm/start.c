@@ -111,6 +111,10 @@ static enum driver_outcome meet(struct start *s)
         return take_over(s, true);
     if (is_migrated_copy(s))
         return take_over(s, false);
+    /* If this resource has run or begun to start the guest, the copy is a leftover of that. */
+    if (state == VIR_DOMAIN_PAUSED && s->from.loss == NULL && !s->from.is_known &&
+        !holds_find(g->driver->holds, HOLD_UNDO, NULL))
+        s->from.loss = "it was found paused, and may have been older than its disks";
     driver_log("destroying a paused copy of the guest: it may be older than the guest's disks");
     return destroy(g) ? DRIVER_DONE : fail_in_libvirt("destroy a paused copy of");
 }
@@ -136,6 +140,8 @@ static enum driver_outcome create_paused(struct start *s)
     } else {
         t.domain = g->domain;
     }
+    if (g->domain != NULL && virDomainHasManagedSaveImage(g->domain, 0) == 1)
+        s->from.loss = "libvirt's managed save image may have been older than its disks";
     snprintf(undo.path, sizeof undo.path, UNDO_WORDS "%s", g->name);
     if (!holds_take(d->holds, &undo))
         return driver_fail(error_from_errno(errno), "cannot note its hold: %s", strerror(errno));
@@ -193,7 +199,7 @@ static enum driver_outcome release(struct start *s)
     int state;
 
     if (outcome == DRIVER_DONE && loss == NULL)
-        resumption_begin(&s->from);
+        outcome = resumption_begin(&s->from);
     if (aside != NULL)
         loss = arena_printf(&g->driver->call, "%s; %s", loss != NULL ? loss : s->how, aside);
     if (outcome == DRIVER_DONE)

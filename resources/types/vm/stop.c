@@ -444,6 +444,7 @@ static enum driver_outcome attempt_offline_action(struct stop *s, struct attempt
     if (way != ACTION_SAVE || newest_folder(s->guest->driver)[0] == '/')
         return attempt(s, a, way);
     outcome = attempt(s, a, ACTION_SHUT_DOWN_FORCE);
+    a->code = a->code != 0 ? a->code : s->code; /* Nobody has asked for the force. */
     return outcome == DRIVER_DONE ? done(s, words(s, "%s; set StatePath to have it saved", s->how))
                                   : outcome;
 }
@@ -503,7 +504,8 @@ static void use_up_new_folder(const struct stop *s)
 
 static enum driver_outcome answer_done(const struct stop *s, const struct attempts *a)
 {
-    const char *text = words(s, "%s%s%s", s->how, a->code != 0 ? " instead" : "", a->failures);
+    const char *text = words(s, "%s%s%s", s->how,
+                             a->code != 0 && a->failures[0] != '\0' ? " instead" : "", a->failures);
 
     if (a->last != ACTION_SAVE && a->last != ACTION_MIGRATE) {
         /* The cluster may never hear this answer, so the next start repeats it. */

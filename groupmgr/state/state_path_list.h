@@ -1,0 +1,20 @@
+/* Keeps the list of groupmgr/state_paths.h. The caller touches the resource's digest. */
+#ifndef HOLDFAST_GROUPMGR_STATE_STATE_PATH_LIST_H
+#define HOLDFAST_GROUPMGR_STATE_STATE_PATH_LIST_H
+
+#include "groupmgr/state/fields.h"
+#include "groupmgr/state/record.h"
+#include "groupmgr/state_paths.h"
+
+/* Add the present StatePath of `r`, if `r` is a guest. */
+void state_paths_add(const struct cluster *c, struct resource_record *r);
+/* Update the list after `r` has left the state `from`. */
+void state_paths_follow(const struct cluster *c, struct resource_record *r,
+                        enum resource_state from);
+void state_paths_forget(struct resource_record *r);
+
+/* Write and read the list among the fields of a resource. */
+void state_paths_write(const struct resource_record *r, struct field_writer *w);
+void state_paths_read(struct field_reader *reader, struct resource_record *r);
+
+#endif
