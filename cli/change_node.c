@@ -68,6 +68,31 @@ int run_node_set(struct cli *cli)
     return cli_set_properties(cli, "node.set", "node", cli->operand);
 }
 
+/* Name the level, and the nodes that keep the cluster below what another node knows. */
+static const char *find_level(struct cli *cli, const struct change *change, uint64_t index)
+{
+    const struct value *nodes = cli_read_quietly(cli, "node.list", NULL);
+    uint64_t level = value_number(cli_read_quietly(cli, "cluster.get", NULL), "level"), newest = 0;
+    struct arena *a = &cli->arena;
+    const char *older = "";
+
+    (void)index;
+    for (uint32_t i = 0; nodes != NULL && nodes->type == VALUE_ARRAY && i < nodes->len; i++) {
+        uint64_t known = value_number(&nodes->items[i], "level_max");
+
+        newest = known > newest ? known : newest;
+        if (known <= level)
+            older = arena_printf(a, "%s%s%s", older, older[0] != '\0' ? ", " : "",
+                                 text_field(a, &nodes->items[i], "name"));
+    }
+    if (level == 0)
+        return change->done;
+    if (newest <= level || older[0] == '\0')
+        return arena_printf(a, "at functional level %llu", (unsigned long long)level);
+    return arena_printf(a, "at functional level %llu, not %llu: upgrade %s first",
+                        (unsigned long long)level, (unsigned long long)newest, older);
+}
+
 int run_cluster_update_level(struct cli *cli)
 {
     const char *level = cli->options[OPTION_LEVEL];
@@ -81,6 +106,7 @@ int run_cluster_update_level(struct cli *cli)
         &(struct change){.kind = "the",
                          .name = "cluster",
                          .doing = "being raised",
+                         .find_done = find_level,
                          .done = level != NULL
                                      ? arena_printf(&cli->arena, "at functional level %s", level)
                                      : "at the highest functional level that all "

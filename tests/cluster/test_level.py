@@ -81,6 +81,8 @@ def test_a_rolling_upgrade():
         c.script("stop", "n3")
         refused = c.cli("n1", "cluster", "update-level", "--level", str(NEWEST), check=False)
         assert refused.returncode == 1 and "n3 (1, down)" in refused.stderr, refused.stderr
+        said = c.cli("n1", "cluster", "update-level").stdout
+        assert f"level 1, not {NEWEST}: upgrade n3 first" in said, said
         hold_back(c, "n3", None)
         c.script("start", "n3")
         c.wait_daemon("n3")
