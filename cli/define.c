@@ -46,7 +46,7 @@ static void on_refusal(struct remote *r, const char *about, uint32_t code, const
 
     cli_report_outcome(c->cli, about, r->outcome, code, cause,
                        remedy != NULL ? text_clean(r->arena, remedy, strlen(remedy)) : NULL);
-    c->status = code == ERROR_TIMEOUT ? CLI_TIMED_OUT : CLI_FAILED;
+    c->status = code == ERROR_TIMEOUT && r->outcome == NULL ? CLI_TIMED_OUT : CLI_FAILED;
 }
 
 static void on_warning(struct remote *r, const char *line)

@@ -175,6 +175,8 @@ static int tell_outcome(struct cli *cli, const struct value *outcome, const stru
             json_object_update_new(j, json_from_value(end));
         json_object_set_new(j, "code", json_integer((json_int_t)code));
         json_print(cli, j);
+    } else if (end != NULL && drops_queued(end)) {
+        fprintf(cli->io->out, "%s was cancelled before it began\n", about_of(cli));
     } else if (outcome_is_of_drain(outcome)) {
         fprintf(cli->io->out, "%s has ended. %s\n", about_of(cli),
                 text_field(a, outcome, "message"));

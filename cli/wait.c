@@ -73,13 +73,25 @@ static uint64_t end_elapsed_ms(const struct wait *w)
     return (w->watched_ms != 0 ? w->watched_ms : clock_boot_ms()) - w->begun_ms;
 }
 
+static bool is_gone(uint32_t code)
+{
+    return code == ERROR_GROUP_NOT_FOUND || code == ERROR_RESOURCE_NOT_FOUND;
+}
+
+/* Read the object. If it was deleted or renamed after the call had ended, the outcome stands for
+ * it: that has `state` and `owner`, too. */
 static int wait_poll(struct wait *w, struct arena *a, const struct value **ret)
 {
     struct call call;
 
     call_init(&call, strcmp(w->change->kind, "group") == 0 ? "group.get" : "resource.get", false);
     call_str(&call, "name", w->change->name);
-    return cli_call(w->cli, &call, w->about, a, ret);
+    call.tolerates = w->stage != STAGE_MISSING ? is_gone : NULL;
+    int status = cli_call(w->cli, &call, w->about, a, ret);
+    if (w->stage == STAGE_MISSING || !is_gone(w->cli->refused))
+        return status;
+    *ret = w->outcome;
+    return CLI_DONE;
 }
 
 bool wait_is_as_asked(const struct wait *w, struct arena *a, const struct value *object)
@@ -110,7 +122,7 @@ static int look_at_group(struct wait *w, struct arena *a, const struct value *ob
     struct call call;
 
     *ret_group = object;
-    if (!value_get_str(object, "group", SIZE_MAX, &name))
+    if (object == w->outcome || !value_get_str(object, "group", SIZE_MAX, &name))
         return CLI_DONE;
     call_init(&call, "group.get", false);
     call_str(&call, "name", name);
@@ -329,9 +341,10 @@ static int end_decided(const struct wait *w, struct arena *a, const struct value
 
     if (code == 0)
         return end_well(w, a, object);
-    if (outcome_shows_in_state(w->outcome) && (stayed != NULL || !wait_is_as_asked(w, a, object)))
+    if (object != w->outcome && outcome_shows_in_state(w->outcome) &&
+        (stayed != NULL || !wait_is_as_asked(w, a, object)))
         return end_badly(w, a, object, stayed);
-    cli_report_outcome(w->cli, w->about, result, code,
+    cli_report_outcome(w->cli, NULL, result, code,
                        arena_printf(a, "%s It is %s on %s after %s",
                                     text_field(a, w->outcome, "message"),
                                     text_state(a, object, "state"), text_field(a, object, "owner"),

@@ -8,7 +8,8 @@
 void step_failure_tell(struct remote *r, const struct step_failure *f)
 {
     r->outcome = f->outcome;
-    r->refuse(r, f->about, f->code, f->cause, f->remedy);
+    /* The message of an outcome names its object. */
+    r->refuse(r, f->outcome == NULL ? f->about : NULL, f->code, f->cause, f->remedy);
 }
 
 static void fail_unconfirmed(struct arena *a, const struct value *object, struct step_failure *f)
@@ -60,8 +61,7 @@ static bool step_look(struct remote *r, const struct planned *p, unsigned i, str
         if (!p->risk_running_twice)
             fail_unconfirmed(r->arena, object, f);
     } else if (stage != STAGE_MISSING) {
-        if (!value_is_true(value_get_map(object, "operation"), "queued") &&
-            !value_is_true(outcome, "queued"))
+        if (!value_is_true(outcome, "queued"))
             *ret_stage = stage;
     } else if (step_is_stop(step) && !value_is_str(value_get(object, "state"), "Offline")) {
         f->code = ERROR_INVALID_STATE;

@@ -28,7 +28,12 @@ def _read_outcome(session: Session, answer: Answer) -> Steps[Object | None]:
 
 def _report(session: Session, answer: Answer, outcome: Object) -> Steps[Object]:
     noun = answer.method.partition(".")[0]
-    ended: Object = yield from session.call(f"{noun}.get", {"name": answer.name})
+    try:
+        ended: Object = yield from session.call(f"{noun}.get", {"name": answer.name})
+    except Error as gone:  # It was deleted or renamed after the call had ended.
+        if gone.code not in (Code.ERROR_GROUP_NOT_FOUND, Code.ERROR_RESOURCE_NOT_FOUND):
+            raise
+        ended = {"name": answer.name, "state": outcome["state"], "owner": outcome["owner"]}
     if outcome["outcome"] == "done":
         return ended
     error = OperationFailed(outcome["code"], outcome["message"])

@@ -66,7 +66,12 @@ def _look_at_drain(session: Session, answer: Answer) -> Steps[Object | None]:
     if "drain-failed" in node["status"]:
         raise _failure(Code.ERROR_RESOURCE_FAILED, f"the drain of {node['name']} has failed", node)
     if "drain-completed" not in node["status"]:
-        return None if "drain-in-progress" in node["status"] else node
+        if "drain-in-progress" in node["status"]:
+            return None
+        if answer.get("code") == Code.ERROR_IO_PENDING:  # The node was lost or resumed.
+            raise _failure(Code.ERROR_OPERATION_ABORTED,
+                           f"the drain of {node['name']} was aborted", node)
+        return node
     # The drain is completed once the groups have left. They may still be starting elsewhere.
     why = yield from session.call("why.get", {"name": answer.name, "kind": "node"})
     moved = (group for group in why["groups"] if group["owner"] != node["name"])

@@ -67,6 +67,27 @@ Test(wait, the_outcome_counts_and_not_the_state)
     fake_stop(f);
 }
 
+static void tell_deleted(const struct fake_request *request, struct fake_answer *answer, void *data)
+{
+    tell(request, answer, data);
+    if (strcmp(request->method, "group.get") == 0)
+        *answer = (struct fake_answer){.code = 5013, .message = "no such group"};
+}
+
+Test(wait, the_outcome_outlasts_its_group)
+{
+    struct story story = {{"{\"ended\":true,\"kind\":\"offline\",\"outcome\":\"done\",\"code\":0,"
+                           "\"group\":\"g\",\"state\":\"Offline\",\"owner\":\"n1\"}"},
+                          997};
+    struct fake *f = fake_start(tell_deleted, &story);
+    struct run r = RUN(f, "group", "offline", "g", "--wait");
+
+    cr_expect_eq(r.status, CLI_DONE, "%s", r.err);
+    cr_expect(strstr(r.out, "group g: Offline on n1"), "%s", r.out);
+    run_release(&r);
+    fake_stop(f);
+}
+
 /* The nodes of the other tests have no outcomes, like those of 0.1.0. */
 Test(wait, without_it_an_accepted_call_is_done)
 {

@@ -132,7 +132,7 @@ Test(ending, reads_pending_until_nothing_runs)
     cr_assert_eq(resource_visible_state(world_resource(&w, "app")), RESOURCE_OFFLINE_PENDING);
     cr_assert(resource_may_be_ending(world_resource(&w, "app")));
     cr_assert_eq(resource_visible_state(world_resource(&w, "log")), RESOURCE_OFFLINE);
-    check_code(world_do(&w, "offline db"), 0);
+    check_code(world_do(&w, "offline db"), ERROR_IO_PENDING);
     check_text(world_state(&w, "db"), "Pending");
     world_do(&w, "ended A 5000");
     check_text(world_state(&w, "db"), "Offline");

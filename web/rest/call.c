@@ -177,7 +177,10 @@ static void remote_refuse(struct remote *remote, const char *about, uint32_t cod
     /* A remedy with an option is of no use without the command. */
     if (remedy != NULL && strstr(remedy, "--") == NULL)
         r->message = arena_printf(r->arena, "%s (try: %s)", r->message, remedy);
-    rest_refusal(r, code);
+    if (remote->outcome != NULL) /* The code is a resource's, and says nothing about the request. */
+        http_problem(r->x, 409, code, "%s", r->message);
+    else
+        rest_refusal(r, code);
 }
 
 static bool remote_call(struct remote *remote, struct remote_call *call, struct arena *a,

@@ -90,6 +90,14 @@ static void operations(HGROUP g, HRESOURCE r)
     GIVES(87, MoveClusterGroupEx(g, n2, 0x1 | 0x4, NULL, 0));
     GIVES(6, MoveClusterGroup(g, (HNODE)r));
     BEGUN(OfflineClusterGroupEx2(g, 0, NULL, 0, L"why"));
+    HOLDFAST_OUTCOME outcome = {0};
+    HCLUSTER own = GetClusterFromGroup(g);
+    OK(HoldfastWaitForOperation(own, HoldfastGetLastOperation(), INFINITE, &outcome));
+    IS(HoldfastResultDone, outcome.Result);
+    GIVES(1168, HoldfastWaitForOperation(own, 0, 0, &outcome));
+    GIVES(87, HoldfastWaitForOperation(own, 1, 0, NULL));
+    CloseCluster(own);
+    GIVES(6, HoldfastWaitForOperation(own, 1, 0, &outcome));
     IS(0, wanted_state(g));
     BECOMES(ClusterGroupOffline, group_state(g));
     OK(OnlineClusterGroupEx2(g, NULL, CLUSAPI_GROUP_ONLINE_SYNCHRONOUS, NULL, 0, NULL));
