@@ -112,7 +112,8 @@ def test_it_is_killed_by_instruction_or_after_its_time(engine, how):
     box = Box(engine, "StopTimeout=" + ("1h" if how == "kill" else "100"),
               script="sleep NUMBER & wait").online()
     instruction = ["--set", f"{engine.kind}=kill"] if how == "kill" else []
-    box.node.holdfast("group", "offline", f"g{box.name}", "--wait", *instruction)
+    answer = box.node.ask("group", "offline", f"g{box.name}", "--wait", *instruction)
+    assert (answer is None) == (how == "overdue")
     assert not box.sleepers()
     assert ("within StopTimeout" in box.shown()) == (how == "overdue")
 

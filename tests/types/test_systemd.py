@@ -194,7 +194,7 @@ def test_while_systemd_hangs_units_run_on_fail_and_are_ended(node):
     pid = wait_for(dying.pids, "it runs")[0]
     with systemd_hangs(node):
         node.sh(f"kill -KILL {pid}")
-        stopped.sh("holdfast resource offline NAME --wait")
+        assert "1067" in stopped.sh("! holdfast resource offline NAME --wait 2>&1")
         assert "killed: systemd does not answer" in stopped.wait("Offline") and not stopped.pids()
         assert "no process left" in dying.wait("Failed")
         wait_for(lambda: "does not answer" in ended.sh("holdfast resource logs NAME"), "it is seen")
