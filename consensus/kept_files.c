@@ -39,6 +39,9 @@ struct kept_files {
     struct kept *files;
     size_t count;
     uint64_t highest;    /* Highest number of an open segment so far. */
+    uint64_t lowest;     /* raft_uv has closed or removed all open segments below this number. */
+    ino_t metadata[2];   /* Inodes of the files with term and vote; 0: not known. */
+    bool incomplete;     /* This check could not open a file. */
     uint64_t whole_from; /* Every open segment from this number on has been held. */
     uint64_t lost;       /* Entries up to this one may be missing in the segments. */
     bool failing;        /* The last check has failed, and the log says why. */
@@ -154,8 +157,10 @@ static struct kept *hold(struct kept_files *k, const char *path, const char *nam
         .fd = open(path, O_RDONLY | O_CLOEXEC), .inode = inode, .writer = -1, .heir = -1};
     struct stat st;
 
-    if (f.fd < 0)
+    if (f.fd < 0) {
+        k->incomplete = true;
         return NULL;
+    }
     set_name(&f, name);
     if (fstat(f.fd, &st) != 0 || st.st_ino != inode ||
         (f.kind == RAFT_FILE_OPEN && (size_t)st.st_size < k->segment_bytes && !is_written(f.fd))) {
@@ -167,6 +172,46 @@ static struct kept *hold(struct kept_files *k, const char *path, const char *nam
     return &k->files[k->count++];
 }
 
+/* Return whether a segment that is not held repeats entries of the log. It was then put back from
+ * an old copy. The next start would append the entries of an open segment once more. */
+static bool is_stale(const struct kept_files *k, const char *name)
+{
+    uint64_t first = 0, last = 0;
+    enum raft_file_kind kind = raft_file_kind(name, &first, &last);
+
+    for (const struct kept *f = k->files; f < k->files + k->count; f++)
+        if (f->kind == RAFT_FILE_CLOSED &&
+            ((kind == RAFT_FILE_OPEN && first == f->number) ||
+             (kind == RAFT_FILE_CLOSED && first <= f->last && last >= f->first)))
+            return true;
+    return kind == RAFT_FILE_OPEN && first < k->lowest;
+}
+
+static void set_aside(const struct kept_files *k, const char *path, const char *name)
+{
+    char *aside = xasprintf("%s/stale-%s", k->dir, name);
+
+    if (rename(path, aside) == 0) {
+        segments_sync(k->dir);
+        log_warn("raft", "%s is from an old copy of the log: renamed it to %s, which can be deleted",
+                 path, aside);
+    }
+    free(aside);
+}
+
+/* Return whether metadata1 or metadata2 is there, and was not replaced: an old copy would take back
+ * a vote. raft_uv writes these files in place. */
+static bool has_metadata(struct kept_files *k, unsigned i)
+{
+    char *path = xasprintf("%s/metadata%u", k->dir, i + 1);
+    ino_t former = k->metadata[i];
+    struct stat st;
+
+    k->metadata[i] = stat(path, &st) == 0 ? st.st_ino : 0;
+    free(path);
+    return k->metadata[i] != 0 && (former == 0 || former == k->metadata[i]);
+}
+
 static void see(struct kept_files *k, const char *name)
 {
     uint64_t first, last;
@@ -175,9 +220,14 @@ static void see(struct kept_files *k, const char *name)
     if (raft_file_kind(name, &first, &last) == RAFT_FILE_OTHER || strlen(name) >= NAME_BYTES)
         return;
     char *path = xasprintf("%s/%s", k->dir, name);
-    if (stat(path, &st) == 0 && S_ISREG(st.st_mode)) {
+    if (stat(path, &st) != 0) {
+        k->incomplete = true;
+    } else if (S_ISREG(st.st_mode)) {
         struct kept *f = by_inode(k, st.st_ino);
-        if (f == NULL && !has_name(k, name))
+        bool is_new = f == NULL && !has_name(k, name);
+        if (is_new && is_stale(k, name))
+            set_aside(k, path, name);
+        else if (is_new)
             f = hold(k, path, name, st.st_ino);
         if (f != NULL && f->kind == RAFT_FILE_OPEN)
             set_name(f, name); /* raft_uv may have closed it. */
@@ -188,14 +238,12 @@ static void see(struct kept_files *k, const char *name)
 }
 
 /* Mark the files that the directory has as seen. Returns false if it cannot be read. */
-static bool list(struct kept_files *k, unsigned *metadata)
+static bool list(struct kept_files *k)
 {
     struct dirent **names;
     int count = scandir(k->dir, &names, NULL, NULL);
 
     for (int i = 0; i < count; i++) {
-        *metadata |= strcmp(names[i]->d_name, "metadata1") == 0 ? 1 : 0;
-        *metadata |= strcmp(names[i]->d_name, "metadata2") == 0 ? 2 : 0;
         see(k, names[i]->d_name);
         free(names[i]);
     }
@@ -204,30 +252,40 @@ static bool list(struct kept_files *k, unsigned *metadata)
     return count >= 0;
 }
 
-/* Note descriptor `fd` if raft_uv writes an open segment with it. `dir` has no symbolic links. */
-static void note_writer(struct kept_files *k, const char *dir, int fd)
+/* Hold the deleted file of descriptor `fd` if it is an open segment in `dir`; otherwise NULL. */
+static struct kept *hold_deleted(struct kept_files *k, const char *dir, int fd, ino_t inode)
 {
     char link[32], target[PATH_MAX + NAME_BYTES];
-    struct stat st;
 
     snprintf(link, sizeof link, "/proc/self/fd/%d", fd);
     ssize_t len = readlink(link, target, sizeof target - 1);
     target[len > 0 ? len : 0] = '\0';
     char *name = strrchr(target, '/');
-    if (name == NULL || strncmp(name, "/open-", strlen("/open-")) != 0 ||
-        (fcntl(fd, F_GETFL) & O_ACCMODE) != O_WRONLY || fstat(fd, &st) != 0)
-        return;
+    if (name == NULL || strncmp(name, "/open-", strlen("/open-")) != 0)
+        return NULL;
     *name++ = '\0';
     name[strcspn(name, " ")] = '\0'; /* The kernel appends " (deleted)". */
+    return strcmp(target, dir) == 0 && !has_name(k, name) ? hold(k, link, name, inode) : NULL;
+}
+
+/* Note descriptor `fd` if raft_uv writes an open segment with it, whatever name that has now. `dir`
+ * has no symbolic links. */
+static void note_writer(struct kept_files *k, const char *dir, int fd)
+{
+    struct stat st, held;
+
+    if ((fcntl(fd, F_GETFL) & O_ACCMODE) != O_WRONLY || fstat(fd, &st) != 0)
+        return;
     struct kept *f = by_inode(k, st.st_ino);
-    if (f == NULL && st.st_nlink == 0 && strcmp(target, dir) == 0 && !has_name(k, name))
-        f = hold(k, link, name, st.st_ino);
-    if (f != NULL)
+    if (f == NULL && st.st_nlink == 0)
+        f = hold_deleted(k, dir, fd, st.st_ino);
+    if (f != NULL && fstat(f->fd, &held) == 0 && held.st_dev == st.st_dev)
         f->writer = fd;
 }
 
-/* Find raft_uv's descriptors of the open segments: it has no call that tells them. */
-static void find_writers(struct kept_files *k)
+/* Find raft_uv's descriptors of the open segments: it has no call that tells them. Returns false
+ * if they cannot be listed. */
+static bool find_writers(struct kept_files *k)
 {
     char *dir = realpath(k->dir, NULL);
     struct dirent **names;
@@ -243,6 +301,18 @@ static void find_writers(struct kept_files *k)
     if (count >= 0)
         free(names);
     free(dir);
+    return count >= 0;
+}
+
+static void note_lowest(struct kept_files *k)
+{
+    uint64_t lowest = UINT64_MAX;
+
+    for (size_t i = 0; i < k->count; i++)
+        if (k->files[i].kind == RAFT_FILE_OPEN && k->files[i].number < lowest)
+            lowest = k->files[i].number;
+    if (lowest != UINT64_MAX && !k->incomplete)
+        k->lowest = lowest;
 }
 
 /* raft_uv numbers its open segments without gaps. */
@@ -265,20 +335,49 @@ static void note_numbers(struct kept_files *k)
 
 /* ---------------------------------------------------------------------- copying */
 
+static bool is_missing(const char *path)
+{
+    return access(path, F_OK) != 0 && errno == ENOENT;
+}
+
+/* Make the first directory that is missing on the way to `dir`, also behind symbolic links. */
+static bool make_first_missing(const char *dir)
+{
+    enum { STEPS_MAX = 256 };
+    char *path = xstrdup(dir);
+    bool made = false;
+
+    for (unsigned i = 0; path != NULL && i < STEPS_MAX; i++) {
+        char target[PATH_MAX] = "", *copy = xstrdup(path), *next = NULL;
+        const char *parent = dirname(copy);
+
+        if (is_missing(parent))
+            next = xstrdup(parent);
+        else if (readlink(path, target, sizeof target - 1) > 0)
+            next = target[0] == '/' ? xstrdup(target) : xasprintf("%s/%s", parent, target);
+        else
+            made = mkdir(path, 0700) == 0;
+        if (made)
+            segments_sync(parent);
+        free(copy);
+        free(path);
+        path = next;
+    }
+    free(path);
+    return made;
+}
+
 bool kept_files_make_dir(const char *dir)
 {
-    if (access(dir, F_OK) == 0 || errno != ENOENT)
+    if (!is_missing(dir))
         return false;
-    char *copy = xstrdup(dir);
-    const char *parent = dirname(copy);
-    (void)mkdir(parent, 0700);
-    bool made = mkdir(dir, 0700) == 0;
-    if (made) {
-        segments_sync(parent);
-        log_warn("raft", "the directory %s has vanished: made it again", dir);
-    }
-    free(copy);
-    return made;
+    /* Another thread may make some of the directories meanwhile. */
+    for (unsigned failures = 0; failures < 3 && is_missing(dir);)
+        failures += !make_first_missing(dir);
+    if (is_missing(dir))
+        return false;
+    log_warn("raft", "the directory %s has vanished: made it again", dir);
+    return true;
 }
 
 static bool copy_bytes(int from, int to, off_t len)
@@ -497,19 +596,20 @@ static bool all_are_seen(const struct kept_files *k)
 /* Find out which files have vanished. Returns false if the directory cannot be read. */
 static bool look(struct kept_files *k, uint64_t snapshot)
 {
-    unsigned metadata = 0;
-
+    k->incomplete = false;
     for (size_t i = 0; i < k->count; i++)
         k->files[i].seen = false;
-    if (!list(k, &metadata))
+    if (!list(k))
         return false;
     /* A listing may miss a segment that raft_uv closes at that moment. It is renamed only once. */
-    if ((!all_are_seen(k) || last_missing(k, snapshot) != 0) && !list(k, &metadata))
+    if ((!all_are_seen(k) || last_missing(k, snapshot) != 0) && !list(k))
         return false;
-    if (lacks_open_segments(k) || !all_are_seen(k))
-        find_writers(k);
+    /* Without its writer, an open segment would be taken for a closed one. */
+    if ((lacks_open_segments(k) || !all_are_seen(k)) && !find_writers(k))
+        return false;
+    note_lowest(k);
     note_numbers(k);
-    k->result.metadata_files = metadata == 3 ? 2 : metadata != 0;
+    k->result.metadata_files = (unsigned)has_metadata(k, 0) + has_metadata(k, 1);
     return true;
 }
 
@@ -518,8 +618,13 @@ struct kept_result kept_files_check(struct kept_files *k, struct kept_log log)
     bool opens_vanished = false;
 
     k->result = (struct kept_result){0};
-    if (!look(k, log.snapshot))
+    if (!look(k, log.snapshot)) {
+        if (!k->failing)
+            log_error("raft", "the files in %s cannot be checked (%s): trying again", k->dir,
+                      error_text(error_from_errno(errno)));
+        k->failing = true;
         return (struct kept_result){.unreadable = true};
+    }
     for (struct kept *f = k->files; f < k->files + k->count; f++) {
         if (f->seen)
             continue;

@@ -2,7 +2,8 @@
  *
  * Each file that the next start needs is held open. So its content outlives its name, and is copied
  * back as it was. That needs neither a leader nor an applied state. A file counts as vanished if it
- * was deleted, moved away or replaced by another one.
+ * was deleted, moved away or replaced by another one. A segment that is put back from an old copy
+ * is renamed if it repeats entries.
  *
  * raft_uv removes files, too: when it writes a snapshot or cuts the log. The caller releases these
  * files before, and does not call kept_files_check() until raft_uv has finished.
@@ -57,7 +58,7 @@ void kept_files_release_from(struct kept_files *k, uint64_t index);
 /* Return whether a file that is held has been deleted. Blocks. */
 bool kept_files_any_deleted(const struct kept_files *k);
 
-/* Make `dir` again if it has vanished, and also the directory that it is in. Returns whether `dir`
+/* Make `dir` again if it has vanished, and also the directories that it is in. Returns whether `dir`
  * was made. Blocks; any thread, at any time. */
 bool kept_files_make_dir(const char *dir);
 

@@ -12,6 +12,7 @@
 #include "base/log.h"
 #include "base/memory.h"
 #include "consensus/epoch.h"
+#include "consensus/kept_files.h"
 #include "node/data_dir.h"
 #include "node/keyring.h"
 #include "node/mark_store.h"
@@ -40,7 +41,7 @@ struct dir_keeper {
     struct mark_store *marks;
     struct keyring *keyring;
     /* The thread has the rest while `working`. */
-    struct stat dir_st;
+    struct stat dir_st, lock_st;
     struct copied copied[COPIED_COUNT];
     unsigned keys_seen; /* Bits for those of key_names that were ever there. */
     bool lacks_keys, lacks_secured;
@@ -105,8 +106,7 @@ static void keep_dirs(struct dir_keeper *k)
 {
     struct stat st;
 
-    if (!is_there(k, ".", &st))
-        (void)mkdir(k->dir, 0700);
+    kept_files_make_dir(k->dir);
     if (stat(k->dir, &st) == 0 && st.st_ino != k->dir_st.st_ino) {
         if (chown(k->dir, k->dir_st.st_uid, k->dir_st.st_gid) != 0 ||
             chmod(k->dir, k->dir_st.st_mode & ALLPERMS) != 0)
@@ -122,6 +122,19 @@ static void keep_dirs(struct dir_keeper *k)
     }
 }
 
+/* Returns whether the lock file was missing or replaced. An old copy of the whole directory may then
+ * have been put back, to whose marks the daemon does not write. */
+static bool keep_lock(struct dir_keeper *k)
+{
+    struct stat st = k->lock_st;
+
+    if (is_there(k, "lock", &st) && st.st_ino == k->lock_st.st_ino)
+        return false;
+    uint32_t code = data_dir_lock_again(k->folder);
+    tell(k, "lock", code);
+    return code == 0 && is_there(k, "lock", &k->lock_st);
+}
+
 static void look(uv_work_t *work)
 {
     struct dir_keeper *k = work->data;
@@ -131,11 +144,10 @@ static void look(uv_work_t *work)
     k->was_failing = k->failed;
     k->failed = false;
     keep_dirs(k);
-    if (!is_there(k, "lock", &st))
-        tell(k, "lock", data_dir_lock_again(k->folder));
+    bool may_be_old = keep_lock(k);
     for (unsigned i = 0; i < COPIED_COUNT; i++)
         keep_copied(k, copied_names[i], &k->copied[i]);
-    if (!is_there(k, "marks", &st))
+    if (may_be_old || !is_there(k, "marks", &st))
         tell(k, "marks", mark_store_restore(k->marks));
     for (unsigned i = 0; i < sizeof key_names / sizeof key_names[0]; i++)
         keys_seen |= is_there(k, key_names[i], &st) ? 1U << i : 0;
@@ -185,6 +197,7 @@ struct dir_keeper *dir_keeper_open(uv_loop_t *loop, const char *dir, struct data
     *k = (struct dir_keeper){.dir = dir, .folder = folder, .marks = marks, .keyring = keyring};
     k->dir_st = (struct stat){.st_mode = 0700, .st_uid = getuid(), .st_gid = getgid()};
     (void)stat(dir, &k->dir_st);
+    (void)is_there(k, "lock", &k->lock_st);
     k->work.data = k;
     look(&k->work);
     uv_timer_init(loop, &k->timer);
