@@ -52,6 +52,19 @@ static size_t unfinished_len(const struct bytes *text)
     return len;
 }
 
+/* A writer without O_APPEND goes on behind a hole after a rotation, perhaps with the rest of a
+ * piece. Single zeros are no hole: programs separate names with them. */
+static void mark_behind_holes(struct secret_marks *m)
+{
+    for (size_t at = 2; at < m->len; at++) {
+        if (m->text[at - 1] != '\0' || m->text[at - 2] != '\0')
+            continue;
+        size_t end = (size_t)lesser(m->len, at + SECRET_PIECE_BYTES_MAX - 1);
+        for (size_t i = at; i < end && (unsigned char)m->text[i] >= ' '; i++)
+            m->marked[i] = true;
+    }
+}
+
 /* Append the masked text of the block with the number `block`. */
 static uint32_t mask_block(const struct log_masked *f, uint64_t block, struct bytes *out)
 {
@@ -69,6 +82,8 @@ static uint32_t mask_block(const struct log_masked *f, uint64_t block, struct by
          f->begins_cut && block == 0 && i < lesser(m.len, BROKEN_BYTES_MAX) && text.data[i] >= ' ';
          i++)
         m.marked[i] = true;
+    if (f->begins_cut)
+        mark_behind_holes(&m);
     if (f->ends_cut && m.len < end + MARGIN_BYTES)
         memset(m.marked + m.len - unfinished_len(&text), true, unfinished_len(&text));
     secret_strike_marked(&m, before, (size_t)lesser(end, m.len), out);

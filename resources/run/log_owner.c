@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/memory.h"
@@ -16,6 +17,16 @@ char *log_beside(const char *path, const char *ending)
     int folder = slash != NULL ? (int)(slash + 1 - path) : 0;
 
     return xasprintf("%.*s.%s%s", folder, path, path + folder, ending);
+}
+
+bool log_has_beside(const char *path, const char *ending)
+{
+    char *beside = log_beside(path, ending);
+    struct stat st;
+    bool there = lstat(beside, &st) == 0;
+
+    free(beside);
+    return there;
 }
 
 uint64_t log_owner(const char *path)
@@ -43,10 +54,12 @@ void log_take(const char *path, uint64_t id)
 
     if (!log_belongs_to(path, id)) {
         char *rotated = xasprintf("%s" LOG_ROTATED, path);
-        char *fingerprints = log_beside(path, LOG_FINGERPRINTS);
+        char *fingerprints = log_beside(path, LOG_FINGERPRINTS), *cut = log_beside(path, LOG_CUT);
         unlink(rotated);
         unlink(path);
         unlink(fingerprints);
+        unlink(cut);
+        free(cut);
         free(fingerprints);
         free(rotated);
     }
@@ -62,7 +75,7 @@ void log_take(const char *path, uint64_t id)
 void log_remove(const char *path)
 {
     char *paths[] = {xasprintf("%s" LOG_ROTATED, path), xstrdup(path),
-                     log_beside(path, LOG_FINGERPRINTS), log_beside(path, ".id"),
+                     log_beside(path, LOG_FINGERPRINTS), log_beside(path, LOG_CUT), log_beside(path, ".id"),
                      log_beside(path, "")};
 
     for (size_t i = 0; i < sizeof paths / sizeof paths[0]; i++) {

@@ -9,9 +9,13 @@
 #include <stdint.h>
 
 #define LOG_FINGERPRINTS ".fp" /* The ending of the file of log_secrets.h. */
+/* The ending of a link which tells that a log with secrets was rotated, so that its first line may
+ * be the rest of a secret. The rotated file cannot tell that alone: administrators delete it. */
+#define LOG_CUT ".ct"
 
 /* Get the path of `.FILE` with `ending` beside the log at `path`; the caller frees it. */
 char *log_beside(const char *path, const char *ending);
+bool log_has_beside(const char *path, const char *ending);
 /* Get the id of the resource that the log at `path` belongs to; 0: not known. */
 uint64_t log_owner(const char *path);
 /* Return whether the log at `path` is that of the resource `id`, as far as is known. */

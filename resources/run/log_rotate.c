@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "base/memory.h"
+#include "resources/run/log_owner.h"
 
 /* Bytes held in memory at a time. */
 enum { PART_BYTES = 64 << 10 };
@@ -59,6 +60,16 @@ static bool is_large(const struct stat *st, uint64_t most)
            (uint64_t)st->st_blocks * 512 > most;
 }
 
+static void note_cut(const char *path)
+{
+    char *link = log_beside(path, LOG_CUT);
+
+    /* After a failure, the rotated file still tells of the cut. */
+    if (log_has_beside(path, LOG_FINGERPRINTS))
+        (void)!symlink("cut", link);
+    free(link);
+}
+
 int log_rotate(const char *path, uint64_t most)
 {
     int fd = open(path, O_RDWR | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC), to, error;
@@ -74,6 +85,7 @@ int log_rotate(const char *path, uint64_t most)
     old = xasprintf("%s" LOG_ROTATED, path);
     to = open(old, O_WRONLY | O_CREAT | O_TRUNC | O_NOFOLLOW | O_CLOEXEC, 0640);
     error = to < 0 ? errno : copy(fd, (uint64_t)st.st_size - most, most, to);
+    note_cut(path);
     if (ftruncate(fd, 0) != 0 && error == 0)
         error = errno;
     /* An empty file takes no room, and still tells readers that the log begins at a cut. */

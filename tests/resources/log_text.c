@@ -333,6 +333,42 @@ Test(log_text, a_rotation_in_the_middle_of_a_secret_shows_neither_half)
     place_remove(&p);
 }
 
+Test(log_text, the_rest_of_a_secret_stays_masked_when_the_rotated_file_is_deleted)
+{
+    char rotated[80];
+    struct place p;
+
+    place_make(&p);
+    start_with(&p, "correct-horse-battery");
+    write_log(&p, "w", "whole\nco");
+    cr_assert_eq(log_rotate(p.file, 4), 0);
+    write_log(&p, "a", "rrect-horse-battery\nnext\n");
+    snprintf(rotated, sizeof rotated, "%s" LOG_ROTATED, p.file);
+    cr_assert_eq(unlink(rotated), 0);
+    expect_tail(&p, 9, "********\nnext\n");
+    place_remove(&p);
+}
+
+/* A writer without O_APPEND goes on at its old position. */
+Test(log_text, the_rest_of_a_secret_is_masked_behind_the_hole_that_a_rotation_leaves)
+{
+    enum { BLOCK = 64 << 10 };
+    static const char masked[] = "********\nnext\n";
+    struct place p;
+
+    place_make(&p);
+    start_with(&p, "correct-horse-battery");
+    for (size_t hole = 2 * (size_t)BLOCK - 30; hole < 2 * (size_t)BLOCK + 3; hole++) {
+        write_log(&p, "w", "whole\nco");
+        cr_assert_eq(log_rotate(p.file, 4), 0);
+        cr_assert_eq(truncate(p.file, (off_t)hole), 0);
+        write_log(&p, "a", "rrect-horse-battery\nnext\n");
+        p.end = hole;
+        expect_new(&p, masked);
+    }
+    place_remove(&p);
+}
+
 Test(log_text, fingerprints_that_were_cut_short_are_written_again)
 {
     struct place p;
