@@ -3,6 +3,8 @@
  * there is room. */
 #include <assert.h>
 #include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
@@ -12,6 +14,7 @@
 #include "base/error.h"
 #include "base/log.h"
 #include "base/memory.h"
+#include "base/path_watch.h"
 #include "net/rpc_private.h"
 
 enum {
@@ -19,6 +22,7 @@ enum {
     ACCEPT_BATCH_GATED = 8,
     ACCEPT_PAUSE_MS = 100,
     COMPLAINT_MS = 1000,
+    FILE_CHECK_MS = 500,
 };
 
 struct rpc_server {
@@ -32,6 +36,9 @@ struct rpc_server {
     struct rpc_listening listening;
     uv_poll_t polls[RPC_LISTENERS_MAX];
     uv_timer_t pause;
+    struct path_watch file; /* Of a Unix socket. */
+    mode_t file_mode;
+    uv_timer_t file_check;
     unsigned handles_open;
     bool closing;
     uint64_t complaint_due_ms; /* Log no complaint before this time: one line a second. */
@@ -139,6 +146,44 @@ void rpc_server_forget(struct rpc_conn *c)
     c->server = NULL;
 }
 
+/* Listen again if the file of a Unix socket has vanished. Open connections stay. */
+static void on_file_check(uv_timer_t *timer)
+{
+    struct rpc_server *s = timer->data;
+    struct address address = {.is_unix = true};
+    struct rpc_listening again;
+
+    if (!path_watch_has_vanished(&s->file))
+        return;
+    snprintf(address.host, sizeof address.host, "%s", s->listening.path);
+    uint32_t code = rpc_listen(&address, s->file_mode, &again);
+    if (code == ERROR_ADDRESS_IN_USE) /* The path belongs to another process now. */
+        uv_timer_stop(timer);
+    if (code != ERROR_SUCCESS)
+        return;
+    uv_poll_stop(&s->polls[0]);
+    if (dup3(again.fds[0], s->listening.fds[0], O_CLOEXEC) < 0)
+        abort(); /* Both descriptors are open. */
+    close(again.fds[0]);
+    again.fds[0] = s->listening.fds[0];
+    free(s->listening.path);
+    s->listening = again;
+    polls_start(s);
+    path_watch_set(&s->file, address.host);
+    log_warn("net", "the socket %s has vanished: made it again", address.host);
+}
+
+static void keep_file(struct rpc_server *s, mode_t mode)
+{
+    uv_timer_init(s->loop, &s->file_check);
+    s->file_check.data = s;
+    s->file_mode = mode;
+    if (s->listening.path == NULL)
+        return;
+    path_watch_set(&s->file, s->listening.path);
+    uv_timer_start(&s->file_check, on_file_check, FILE_CHECK_MS, FILE_CHECK_MS);
+}
+
 uint32_t rpc_server_open(uv_loop_t *loop, const struct address *address, mode_t mode,
                          const struct rpc_limits *limits, const struct rpc_handlers *handlers,
                          void (*accepted)(struct rpc_conn *c, void *data), void *data,
@@ -159,7 +204,8 @@ uint32_t rpc_server_open(uv_loop_t *loop, const struct address *address, mode_t 
         s->limits = *limits;
     uv_timer_init(loop, &s->pause);
     s->pause.data = s;
-    s->handles_open = 1 + s->listening.count;
+    keep_file(s, mode);
+    s->handles_open = 2 + s->listening.count;
     for (unsigned i = 0; i < s->listening.count; i++) {
         int rc = uv_poll_init(loop, &s->polls[i], s->listening.fds[i]);
 
@@ -212,6 +258,8 @@ void rpc_server_close(struct rpc_server *s)
         close(s->listening.fds[i]); /* uv_close() has stopped the polling. */
     }
     uv_close((uv_handle_t *)&s->pause, on_handle_closed);
+    uv_close((uv_handle_t *)&s->file_check, on_handle_closed);
+    path_watch_release(&s->file);
     DL_FOREACH_SAFE(s->conns, c, next)
     rpc_close(c);
     assert(s->conns == NULL);

@@ -8,16 +8,15 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/file.h>
 #include <sys/stat.h>
 #include <unistd.h>
 #include <uv.h>
 
-#include "base/dying_mark.h"
 #include "base/error.h"
 #include "base/log.h"
 #include "base/memory.h"
 #include "resources/monitor/host.h"
+#include "resources/monitor_files.h"
 #include "resources/run/credentials.h"
 #include "resources/run/leftover.h"
 #include "resources/run/realtime.h"
@@ -39,9 +38,6 @@ static const char usage[] =
     "  --self-fence HOW   how to reset this machine if a service outlives the lease\n"
     "  --watchdog DEVICE  for --self-fence watchdog; default: /dev/watchdog\n"
     "  --help        this text\n";
-
-/* Retry the lock: daemons take it for an instant to see whether a monitor lives. */
-enum { LOCK_TRIES = 20, LOCK_RETRY_US = 25000 };
 
 struct options {
     const char *dir, *node, *log, *watchdog;
@@ -124,29 +120,6 @@ static void shed_inheritance(void)
     signal(SIGPIPE, SIG_IGN);
 }
 
-/* Lock the folder for this monitor. Returns the descriptor, or -1 with errno. */
-static int take_lock(const char *dir)
-{
-    char *path = xasprintf("%s/monitor.lock", dir);
-    int fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
-
-    free(path);
-    for (unsigned i = 0; fd >= 0; i++) {
-        bool locked = flock(fd, LOCK_EX | LOCK_NB) == 0;
-        int errnum = locked ? EWOULDBLOCK : errno;
-
-        if (locked && !dying_mark_holds(dir))
-            return fd;
-        if (errnum != EWOULDBLOCK || i == LOCK_TRIES) {
-            close(fd);
-            errno = errnum;
-            return -1;
-        }
-        usleep(LOCK_RETRY_US);
-    }
-    return -1;
-}
-
 /* Return whether the last monitor of this folder was killed: a monitor that exits cleanly removes
  * its pid file, and leaves nothing running. */
 static bool follows_crash(const char *dir)
@@ -165,26 +138,6 @@ static void end_leftovers(const char *dir)
     if (count > 0)
         log_warn("monitor", "ended %u process%s of services that outlived an earlier monitor",
                  count, count == 1 ? "" : "es");
-}
-
-static void write_pid(const char *dir)
-{
-    char *path = xasprintf("%s/monitor.pid", dir);
-    FILE *f = fopen(path, "we");
-
-    if (f == NULL || fprintf(f, "%d\n", (int)getpid()) < 0)
-        log_warn("monitor", "cannot write %s: %s", path, strerror(errno));
-    if (f != NULL)
-        fclose(f);
-    free(path);
-}
-
-static void remove_pid(const char *dir)
-{
-    char *path = xasprintf("%s/monitor.pid", dir);
-
-    unlink(path);
-    free(path);
 }
 
 /* Go to the background. The child becomes the monitor. The parent waits until the child writes a
@@ -231,12 +184,12 @@ static void on_hangup(uv_signal_t *handle, int signum)
     log_reopen();
 }
 
-static int serve(const struct options *o, int lock_fd, int ready_fd)
+static int serve(const struct options *o, struct monitor_files *files, int ready_fd)
 {
     struct host_config config = {.dir = o->dir,
                                  .socket = o->socket,
                                  .node = o->node,
-                                 .lock_fd = lock_fd,
+                                 .lock_fd = files->lock_fd,
                                  .after_crash = follows_crash(o->dir),
                                  .self_fence = o->self_fence,
                                  .watchdog = o->watchdog};
@@ -250,7 +203,7 @@ static int serve(const struct options *o, int lock_fd, int ready_fd)
     realtime_enter();
     if (config.after_crash)
         end_leftovers(o->dir);
-    driven_end_leftovers(o->dir, lock_fd);
+    driven_end_leftovers(o->dir, files->lock_fd);
     credentials_remove_all(o->dir);
     uv_loop_init(&loop);
     if (host_open(&loop, &config, &host, message, sizeof message) != 0) {
@@ -261,7 +214,7 @@ static int serve(const struct options *o, int lock_fd, int ready_fd)
     uv_signal_init(&loop, &hangup);
     uv_signal_start(&hangup, on_hangup, SIGHUP);
     uv_unref((uv_handle_t *)&hangup); /* The signal handle does not keep the loop running. */
-    write_pid(o->dir);
+    monitor_files_open(files, &loop);
     log_info("monitor", "serving node %s in %s, process %d", o->node, o->dir, (int)getpid());
     if (ready_fd >= 0) {
         if (write(ready_fd, "", 1) != 1)
@@ -270,10 +223,10 @@ static int serve(const struct options *o, int lock_fd, int ready_fd)
     }
     host_run(host);
     realtime_end();
+    monitor_files_close(files);
     uv_close((uv_handle_t *)&hangup, NULL);
     uv_run(&loop, UV_RUN_DEFAULT);
     signal(SIGHUP, SIG_IGN);
-    remove_pid(o->dir);
     uv_loop_close(&loop);
     return 0;
 }
@@ -281,7 +234,8 @@ static int serve(const struct options *o, int lock_fd, int ready_fd)
 int main(int argc, char **argv)
 {
     struct options o = {.watchdog = "/dev/watchdog"};
-    int lock_fd, rc, ready_fd = -1;
+    struct monitor_files files;
+    int rc, ready_fd = -1;
     uint32_t code;
     char *dir, *own = NULL;
 
@@ -310,8 +264,7 @@ int main(int argc, char **argv)
         goto free_dir;
     }
     log_apart();
-    lock_fd = take_lock(dir);
-    if (lock_fd < 0) {
+    if (!monitor_files_lock(&files, dir)) {
         log_error("monitor", "cannot lock %s/monitor.lock: %s", dir,
                   errno == EWOULDBLOCK ? "another monitor, or a service that it started, still runs"
                                        : strerror(errno));
@@ -319,8 +272,7 @@ int main(int argc, char **argv)
     }
     if (chdir("/") != 0)
         log_warn("monitor", "cannot change to /: %s", strerror(errno));
-    /* Leave `lock_fd` open: the lock must last until the process ends. */
-    rc = serve(&o, lock_fd, ready_fd);
+    rc = serve(&o, &files, ready_fd);
 
 free_dir:
     free(own);

@@ -30,6 +30,15 @@ static uint32_t put(const char *dir, bool set)
 
 /* ------------------------------------------------------------------ the process */
 
+/* Wait for the next request, and set the mark again whenever it has vanished. */
+static void keep_mark(const char *dir, int link)
+{
+    enum { CHECK_MS = 500 };
+
+    while (poll(&(struct pollfd){.fd = link, .events = POLLIN}, 1, CHECK_MS) == 0)
+        reset_mark_set(dir);
+}
+
 static void serve(const char *dir, int link) __attribute__((noreturn));
 static void serve(const char *dir, int link)
 {
@@ -39,6 +48,8 @@ static void serve(const char *dir, int link)
         uint32_t code = put(dir, set);
         if (send(link, &code, sizeof code, MSG_NOSIGNAL) < 0 && set)
             reset_mark_clear(dir);
+        else if (set && code == 0)
+            keep_mark(dir, link);
     }
     _exit(0);
 }

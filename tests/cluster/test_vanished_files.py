@@ -1,10 +1,14 @@
 """Files that are deleted under a running node are written again, and no change is lost."""
 
 import contextlib
+import fcntl
+import os
 import pathlib
 import shutil
+import signal
 
-from harness import ROOMY_LEASE_MS, Client, Cluster, wait_for
+import pytest
+from harness import ROOMY_LEASE_MS, Client, Cluster, wait_for, wait_for_log
 
 SMALL = ("identity", "member", "pid", "lock", "marks", "secured", "keys/list",
          "keys/key.pem", "keys/cert.pem", "resources", "raft/acknowledged", "raft/metadata1",
@@ -111,3 +115,115 @@ def test_a_node_that_is_behind_gets_a_snapshot_although_that_was_deleted() -> No
         c.script("stop")
         c.script("start")
         assert groups(client) == {"before"}
+
+
+@contextlib.contextmanager
+def frozen(pid: int):
+    os.kill(pid, signal.SIGSTOP)
+    try:
+        wait_for(lambda: all(") T " in path.read_text()
+                             for path in pathlib.Path(f"/proc/{pid}/task").glob("*/stat")))
+        yield
+    finally:
+        os.kill(pid, signal.SIGCONT)
+
+
+def wait_for_check(raft: pathlib.Path) -> None:
+    """Wait for a whole check of the files. Each begins with `acknowledged`."""
+    for _ in range(2):
+        (raft / "acknowledged").unlink(missing_ok=True)
+        wait_for((raft / "acknowledged").exists)
+
+
+def assert_nothing_is_lost(c: Cluster, client: Client) -> None:
+    for _ in range(2):  # Open segments take a second check.
+        wait_for_check(c.dir / "n1/raft")
+    create(client, "after")
+    c.script("kill")
+    c.script("start")
+    assert groups(client) == {"before", "after"}
+
+
+def test_open_segments_are_moved_to_other_names() -> None:
+    with Cluster(1, lease_ms=ROOMY_LEASE_MS) as c, contextlib.closing(Client(c)) as client:
+        create(client, "before")
+        wait_for_check(c.dir / "n1/raft")
+        for path in [*(c.dir / "n1/raft").glob("open-*")]:
+            path.rename(c.dir / f"old-{path.name}")
+        assert_nothing_is_lost(c, client)
+
+
+def test_the_directories_behind_a_symbolic_link_vanish() -> None:
+    with Cluster(1, lease_ms=ROOMY_LEASE_MS) as c, contextlib.closing(Client(c)) as client:
+        create(client, "before")
+        c.script("stop")
+        (c.dir / "disk/of").mkdir(parents=True)
+        (c.dir / "n1/raft").rename(c.dir / "disk/of/raft")
+        (c.dir / "n1/raft").symlink_to("../disk/of/raft")
+        c.script("start")
+        wait_for_check(c.dir / "n1/raft")
+        (c.dir / "disk").rename(c.dir / "gone")
+        assert_nothing_is_lost(c, client)
+
+
+@pytest.mark.parametrize("name, writes", [("n1/raft", 40), ("n1", 220)])
+def test_a_directory_is_moved_away_and_put_back_later(name: str, writes: int) -> None:
+    """Meanwhile a segment is closed, or snapshots have replaced the old segments."""
+    with Cluster(1, lease_ms=ROOMY_LEASE_MS) as c, contextlib.closing(Client(c)) as client:
+        create(client, "before")
+        pid = c.pid("n1")
+        wait_for_check(c.dir / "n1/raft")
+        (c.dir / name).rename(c.dir / "away")
+        for _ in range(writes):
+            write(client, "large", 250000)
+        wait_for_check(c.dir / "n1/raft")
+        with frozen(pid):
+            (c.dir / name).rename(c.dir / "newer")
+            (c.dir / "away").rename(c.dir / name)
+        wait_for_log(c.dir / "n1/log", "open-1 is from an old copy")
+        wait_for(lambda: log_of(c, "n1").count("metadata2 has vanished") >= 2)
+        wait_for(lambda: is_locked(c.dir / "n1/lock"))
+        wait_for(lambda: name != "n1" or log_of(c, "n1").count("marks has vanished") >= 2)
+        assert_nothing_is_lost(c, client)
+
+
+def is_locked(path: pathlib.Path) -> bool:
+    with path.open() as file:
+        try:
+            fcntl.flock(file, fcntl.LOCK_EX | fcntl.LOCK_NB)
+        except BlockingIOError:
+            return True
+    return False
+
+
+def test_a_service_outlives_its_daemon_after_the_files_of_the_monitor_have_vanished() -> None:
+    with Cluster(1, lease_ms=30000) as c, contextlib.closing(Client(c)) as client:
+        create(client, "web")
+        assert client.change("resource.create", name="app", group="web", type="process",
+                             properties={"CommandLine": "exec sleep 1000"}) == 0
+        client.change("group.online", name="web")
+        client.wait_group("web", "Online")
+        service = client.ask("resource.get", name="app")["pid"]
+        monitor = (c.dir / "n1/monitor.pid").read_text()
+        files = [c.dir / "n1" / name
+                 for name in ("monitor.lock", "monitor.sock", "monitor.pid", "api.sock")]
+        modes = [path.stat().st_mode for path in files]
+        for path in files:
+            path.unlink()
+        wait_for(lambda: [path.exists() and path.stat().st_mode for path in files] == modes)
+        wait_for(lambda: is_locked(files[0]))
+        c.wait_daemon("n1")
+        c.wait_daemon("n1", not_pid=c.kill_daemon("n1"))
+        wait_for_log(c.dir / "n1/log", "ready with 1 resource")
+        assert files[2].read_text() == monitor
+        assert client.ask("resource.get", name="app")["pid"] == service
+
+        # A guardian that is older than the lock file holds that, too.
+        stat = pathlib.Path(f"/proc/{service}/stat").read_text()
+        guardian = int(stat.rpartition(")")[2].split()[1])
+        with frozen(c.pid("n1")):
+            with frozen(guardian):
+                os.kill(int(monitor), signal.SIGKILL)
+                wait_for(lambda: not os.path.exists(f"/proc/{int(monitor)}/exe"))
+                assert is_locked(files[0])
+            wait_for(lambda: not is_locked(files[0]))

@@ -105,6 +105,17 @@ Test(mark_writer, what_it_says_is_done)
     cr_expect_not(reset_mark_is_set(dir));
 }
 
+Test(mark_writer, a_mark_that_has_vanished_is_set_again)
+{
+    put(true);
+    cr_assert_eq(reset_mark_clear(dir), 0);
+    while (!reset_mark_is_set(dir))
+        usleep(1000);
+    put(false);
+    end();
+    cr_expect_not(reset_mark_is_set(dir));
+}
+
 Test(mark_writer, nobody_waits_while_the_disk_hangs_and_the_last_word_counts)
 {
     uint64_t began_ms = clock_boot_ms();
