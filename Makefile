@@ -263,7 +263,7 @@ $(BUILD)/tests/log-lives: $(call tests_of,log_lives) $(CONSENSUS) $(NET) $(BASE)
 # The daemon with a fault in its state machine: tests/planted/crash.c.
 $(BUILD)/tests/holdfastd-planted: $(call tests_of,planted) $(BUILD)/node/main.o $(NODE) $(CONSENSUS) \
         $(RESOURCES) $(GROUPMGR) $(NET) $(BASE)
-	$(call link,-Wl$(comma)--wrap=cluster_apply $(LIBS_NODE))
+	$(call link,-Wl$(comma)--wrap=cluster_apply$(comma)--wrap=cluster_write $(LIBS_NODE))
 $(BUILD)/tests/unit-resources: $(call tests_of,resources) $(RESOURCES) $(NET) $(BASE) \
         $(call objects,resources/driver/driver.c resources/driver/program.c resources/driver/secrets.c) | $(OUT)/holdfast-monitor $(DRIVERS)
 	$(call link,$(LIB_criterion) $(LIB_uv) $(LIB_tls))

@@ -104,6 +104,19 @@ static void rehearse_recovery(struct replica *r, const struct replay_node *node)
     cluster_apply(replica_cluster(r), clock_wall_ms(), &cmd, &reply);
 }
 
+/* A state of which no snapshot can be written or read would stop the daemon again. */
+static void rehearse_snapshot(const struct replica *r)
+{
+    struct bytes state = BYTES_INIT;
+    struct cluster *read;
+
+    replica_snapshot(r, &state);
+    if (replica_read(state.data, state.len, &read) != 0)
+        abort();
+    cluster_free(read);
+    bytes_release(&state);
+}
+
 /* Before each step, note in `progress` what a crash would mean. */
 static void replay(const struct offline_log *log, const struct replay_node *node, uint64_t last,
                    struct replay_result *progress)
@@ -133,6 +146,8 @@ static void replay(const struct offline_log *log, const struct replay_node *node
     progress->end = REPLAY_RECOVERY;
     limit_time();
     rehearse_recovery(r, node);
+    limit_time();
+    rehearse_snapshot(r);
     progress->end = REPLAY_DONE;
 }
 

@@ -13,6 +13,7 @@ import pytest
 from harness import BIN, ROOMY_LEASE_MS, Broken, Client, Cluster, Refused, wait_for, wait_for_log
 from test_join_command import replace
 from test_recover import INVALID_STATE, make_groups, refusal, stale
+from test_vanished_files import has_snapshot, write
 
 
 @pytest.fixture(name="planted")
@@ -132,3 +133,23 @@ def test_a_node_that_was_salvaged_without_need_does_not_split_the_cluster() -> N
         assert refusal(c, "n3")[0] == INVALID_STATE
         assert c.json("n1", "node", "show", "n3")["state"] == "Down"
         assert c.json("n1", "group", "show", "kept")["name"] == "kept"
+
+
+def test_a_state_of_which_no_snapshot_can_be_taken_is_not_kept(planted: pathlib.Path) -> None:
+    """The log also begins with a snapshot here."""
+    with Cluster(1, lease_ms=ROOMY_LEASE_MS) as c, contextlib.closing(Client(c)) as client:
+        make_groups(client, "web")
+        while not has_snapshot(c, "n1"):
+            write(client, "large", 250000)
+        for name in ("last", "unwritable", "later"):
+            assert client.change("group.create", name=name) == 0
+        c.script("kill")
+        said = salvage(planted, c, "n1", status=1)
+        assert "An earlier command has caused this" in said
+        for name, status in (("later", 1), ("unwritable", 0)):
+            entry = re.search(rf"entry (\d+) .* {name}\n", said)[1]
+            salvage(planted, c, "n1", "--before", entry, "--yes", status=status)
+        start_salvaged(c, "n1")
+        c.cli("n1", "cluster", "recover", "--yes")
+        client.wait_group("web", "Online")
+        assert groups(client) == {"web", "last"}
