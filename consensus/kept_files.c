@@ -193,8 +193,9 @@ static void set_aside(const struct kept_files *k, const char *path, const char *
 
     if (rename(path, aside) == 0) {
         segments_sync(k->dir);
-        log_warn("raft", "%s is from an old copy of the log: renamed it to %s, which can be deleted",
-                 path, aside);
+        log_warn("raft",
+                 "%s is from an old copy of the log: renamed it to %s, which can be deleted", path,
+                 aside);
     }
     free(aside);
 }

@@ -58,8 +58,8 @@ void kept_files_release_from(struct kept_files *k, uint64_t index);
 /* Return whether a file that is held has been deleted. Blocks. */
 bool kept_files_any_deleted(const struct kept_files *k);
 
-/* Make `dir` again if it has vanished, and also the directories that it is in. Returns whether `dir`
- * was made. Blocks; any thread, at any time. */
+/* Make `dir` again if it has vanished, and also the directories that it is in. Returns whether
+ * `dir` was made. Blocks; any thread, at any time. */
 bool kept_files_make_dir(const char *dir);
 
 #endif

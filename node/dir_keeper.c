@@ -122,8 +122,8 @@ static void keep_dirs(struct dir_keeper *k)
     }
 }
 
-/* Returns whether the lock file was missing or replaced. An old copy of the whole directory may then
- * have been put back, to whose marks the daemon does not write. */
+/* Returns whether the lock file was missing or replaced. An old copy of the whole directory may
+ * then have been put back, to whose marks the daemon does not write. */
 static bool keep_lock(struct dir_keeper *k)
 {
     struct stat st = k->lock_st;

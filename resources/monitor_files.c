@@ -103,7 +103,7 @@ static int make_init(const struct monitor_files *f, const char *path)
 
 /* Make the file again if it has vanished. The daemon makes the directory. */
 static int keep(struct monitor_files *f, struct path_watch *w, const char *name,
-                 int (*make)(const struct monitor_files *f, const char *path))
+                int (*make)(const struct monitor_files *f, const char *path))
 {
     if (!path_watch_has_vanished(w))
         return 0;

@@ -74,8 +74,11 @@ void log_take(const char *path, uint64_t id)
  * search for old logs finds the remaining files (node/log_keeper.c). */
 void log_remove(const char *path)
 {
-    char *paths[] = {xasprintf("%s" LOG_ROTATED, path), xstrdup(path),
-                     log_beside(path, LOG_FINGERPRINTS), log_beside(path, LOG_CUT), log_beside(path, ".id"),
+    char *paths[] = {xasprintf("%s" LOG_ROTATED, path),
+                     xstrdup(path),
+                     log_beside(path, LOG_FINGERPRINTS),
+                     log_beside(path, LOG_CUT),
+                     log_beside(path, ".id"),
                      log_beside(path, "")};
 
     for (size_t i = 0; i < sizeof paths / sizeof paths[0]; i++) {
