@@ -1,3 +1,4 @@
+#include <stdio.h>
 #include <string.h>
 
 #include "groupmgr/commands/access.h"
@@ -180,8 +181,9 @@ static void wakes_forget(struct cluster *c)
 }
 
 /* Settle until nothing changes any more: an operation that begins from the queue, or as part of a
- * drain or failback, may end at once and make room for more. effort.h bounds this. */
-static void settle_all(struct cluster *c)
+ * drain or failback, may end at once and make room for more. effort.h bounds this. Returns false if
+ * the rules were cut off. */
+static bool settle_all(struct cluster *c)
 {
     do {
         settle_touched(c);
@@ -199,10 +201,24 @@ static void settle_all(struct cluster *c)
             settle_touched(c);
         }
     } while (drains_run(c) && effort_round(c));
-    if (c->effort.cut_off)
+    bool cut_off = c->effort.cut_off;
+    if (cut_off)
         wakes_forget(c);
     promises_end(c);
     effort_end_phase(c);
+    return !cut_off;
+}
+
+/* The command has made its change, so it cannot be refused any more. But a bare code would say that
+ * all which follows from it has begun, such as the failbacks to a resumed node. */
+static void answer_cut_off(const struct cluster *c, const struct command *cmd, struct reply *reply)
+{
+    if (cmd->client != 0 && c->level >= CUT_OFF_CAUSE_LEVEL && reply->detail[0] == '\0' &&
+        (reply->code == 0 || reply->code == ERROR_IO_PENDING ||
+         reply->code == ERROR_CLUSTER_GROUP_QUEUED))
+        snprintf(reply->detail, sizeof reply->detail,
+                 "the change is stored, but a fault in Holdfast has cut off what "
+                 "follows from it; queued operations and failbacks have not begun");
 }
 
 /* An offline has nothing to begin if its group is on a lost node. The group may still run there, so
@@ -238,7 +254,8 @@ static void dispatch(struct cluster *c, const struct command *cmd, struct reply 
         reply->code = handlers[cmd->kind](c, cmd, reply);
     else
         reply->code = refuse(reply, ERROR_INVALID_PARAMETER, "command %u", (unsigned)cmd->kind);
-    settle_all(c);
+    if (!settle_all(c))
+        answer_cut_off(c, cmd, reply);
     outcome_open(c, cmd, reply->code);
     outcomes_follow(c, first_event);
     if (reply->code == 0 && c->level >= KEPT_OUTCOMES_LEVEL)

@@ -96,6 +96,8 @@ static uint32_t set_capacities(struct world *w)
         .name = (char *)"Capacities", .type = PROPERTY_SZ, .text = (char *)"m=1", .text_len = 3};
 
     return apply_planted(w, &(struct command){.kind = COMMAND_NODE_SET,
+                                              .client = 77,
+                                              .seq = cluster_index(w->cluster),
                                               .name = "A",
                                               .settings.properties = {&property, 1}});
 }
@@ -110,6 +112,7 @@ Test(effort, a_circle_through_the_queue_is_cut_off_and_the_next_change_goes_on, 
     planted = LOOP_QUEUE;
     check_code(set_capacities(&w), 0);
     cr_assert_eq(cut_event(&w)->cause, CAUSE_RULES_CUT_OFF);
+    cr_assert_not_null(strstr(w.reply.detail, "cut off"));
     check_text(cut_event(&w)->name, "empty");
     cr_assert(world_group(&w, "empty")->operation.queued);
     check_text(world_state(&w, "db"), "Online");
@@ -164,6 +167,7 @@ Test(effort, below_level_4_the_event_has_a_cause_that_older_builds_can_read, .ti
     planted = LOOP_QUEUE;
     check_code(set_capacities(&w), 0);
     cr_assert_eq(cut_event(&w)->cause, CAUSE_NONE);
+    check_text(w.reply.detail, "");
     world_teardown(&w);
 }
 
