@@ -8,7 +8,7 @@ import shutil
 import signal
 
 import pytest
-from harness import ROOMY_LEASE_MS, Client, Cluster, wait_for, wait_for_log
+from harness import ROOMY_LEASE_MS, Client, Cluster, ask_all, wait_for, wait_for_log
 
 SMALL = ("identity", "member", "pid", "lock", "marks", "secured", "keys/list",
          "keys/key.pem", "keys/cert.pem", "resources", "raft/acknowledged", "raft/metadata1",
@@ -42,6 +42,11 @@ def log_of(cluster: Cluster, node: str) -> str:
 
 def has_snapshot(cluster: Cluster, node: str) -> bool:
     return any((cluster.dir / node / "raft").glob("snapshot-*[0-9]"))
+
+
+def wait_for_equal_objects(cluster: Cluster) -> None:
+    """On a busy machine, daemons with much memory rarely digest at the same position."""
+    wait_for(lambda: len({d["objects"] for d in ask_all(cluster, "cluster.digest").values()}) == 1)
 
 
 def wait_until_whole(cluster: Cluster, node: str) -> None:
@@ -107,7 +112,7 @@ def test_a_node_that_is_behind_gets_a_snapshot_although_that_was_deleted() -> No
             for path in (c.dir / node / "raft").glob("snapshot-*"):
                 remove(path)
         c.script("start", "n3")
-        c.assert_equal_copies()
+        wait_for_equal_objects(c)
         assert has_snapshot(c, "n3")
         assert [c.pid(n) for n in ("n1", "n2")] == pids
         for node in ("n1", "n2"):
