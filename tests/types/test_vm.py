@@ -342,6 +342,24 @@ def test_a_cancel_aborts_a_migration_whose_target_hangs(nodes, new_vm):
     runs_on_with_its_memory(vm, nodes[1])
 
 
+def test_a_cancel_aborts_a_migration_whose_data_is_not_taken(nodes, vm):
+    vm.online()
+    with libvirt_waits(nodes[1], "started") as arrives:
+        vm.call("move", "--to=n2", instruction="live-migrate")
+        arrives()
+        (target,) = vm.pids(nodes[1])
+        nodes[1].sh(f"kill -STOP {target}")
+    try:
+        wait_for(lambda: "Data processed" in vm.virsh(f"domjobinfo {vm.name}"), "data is sent", 60)
+        vm.n1.holdfast("group", "cancel", vm.group)
+        vm.wait("Online")
+        vm.wait_until_it_counts()
+    finally:
+        nodes[1].succeeds(f"kill -CONT {target}")
+    wait_for(lambda: not vm.pids(nodes[1]), "libvirt has removed the copy", 60)
+    runs_on_with_its_memory(vm, vm.n1)
+
+
 def test_a_migration_that_hangs_is_aborted_when_its_move_is_undone(nodes, vm):
     vm.n1.write("/shared/refuses", """#!/bin/sh
         case $1 in
@@ -490,6 +508,18 @@ def test_an_unavoidable_stop_takes_the_gentlest_way_that_works():
         runs_on_with_its_memory(saved, hosts[0])
         assert "goodbye" in shut_down.console() and "shut down instead" in shut_down.losses()[0]
         assert "turned off instead" in turned_off.losses()[0]
+
+
+@long
+def test_the_stop_after_the_lease_follows_properties_that_were_set_while_the_guest_ran():
+    with cluster(2, lease_ms=5000) as hosts:
+        give_libvirt(hosts)
+        vm = Vm(hosts, "OfflineAction=turn-off", "TerminateBudget=120000")
+        vm.online()
+        vm.set("OfflineAction=save")
+        vm.wait_until_it_counts()
+        hosts[1].cut()
+        wait_for(lambda: vm.states() == ["saved"], "it is saved", 120)
 
 
 # ------------------------------------------------------------------ what is found
