@@ -23,6 +23,8 @@ struct claim {
 
 /* Get the property by which a resource of `type` claims something; NULL: it has none. */
 const char *claim_property(const char *type);
+/* Return whether the two types are the same, or make the same kind of claim. */
+bool claim_types_overlap(const char *type, const char *other);
 /* Get the claim of a resource of `type` whose claim_property() is `text`. */
 struct claim claim_of(const char *type, const char *text);
 /* Order claims; 0: they are about the same thing. */

@@ -20,5 +20,8 @@ bool resource_may_still_run(const struct resource *r);
  * accepts that. Returns 0 or the code of the refusal. Changes no state, but uses scratch marks. The
  * cost grows with the resources of the command's group, and of the groups that wait. */
 uint32_t double_run_check(struct cluster *c, const struct command *cmd, struct reply *ret);
+/* Get a resource that may still run, and that could be the same service or disk as the resource
+ * that `cmd` creates or gives a claim, although no claim says so. NULL: there is none. */
+const struct resource *double_run_suspect(const struct cluster *c, const struct command *cmd);
 
 #endif

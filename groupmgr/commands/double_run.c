@@ -4,8 +4,10 @@
 #include <string.h>
 
 #include "groupmgr/rules/terminate_budget.h"
+#include "groupmgr/state/common_property.h"
 #include "groupmgr/state/dependency.h"
 #include "groupmgr/state/predicates.h"
+#include "groupmgr/state/property.h"
 #include "groupmgr/state/refuse.h"
 #include "groupmgr/state/resource_claim.h"
 
@@ -64,6 +66,63 @@ static void ask_evict(struct inquiry *q)
         if (group_may_still_run(n->groups[i]) &&
             (q->waiting == NULL || n->groups[i]->group.id < q->waiting->group.id))
             q->waiting = n->groups[i];
+}
+
+/* Store the FencingRequired that the command sets, if it does, in `copy` of the cluster's settings
+ * or of a node. */
+static void requirement_try(const struct inquiry *q, enum object_kind object, void *copy)
+{
+    const struct common *common = common_find(object, "FencingRequired", q->c->level);
+    const struct property_list *list = &q->cmd->settings.properties;
+    struct reply unread;
+
+    if (commons_check(q->c, object, list, &unread) != 0)
+        return;
+    for (unsigned i = 0; i < list->count; i++)
+        if (common_find(object, list->items[i].name, q->c->level) == common)
+            common_set(common, copy, &list->items[i]);
+}
+
+/* Return whether the command lets the groups of `n` go on without its fencing. */
+static bool waives_fencing(const struct inquiry *q, const struct node_record *n)
+{
+    struct settings settings = q->c->settings;
+    struct node node = n->node;
+
+    if (!node_awaits_fencing(q->c, &node) ||
+        (settings.fencing_required | node.fencing_required) == 0)
+        return false;
+    if (q->cmd->kind == COMMAND_CLUSTER_SET)
+        requirement_try(q, OBJECT_CLUSTER, &settings);
+    else if (find_node_by_name(q->c, q->cmd->name) == n)
+        requirement_try(q, OBJECT_NODE, &node);
+    return (settings.fencing_required | node.fencing_required) == 0;
+}
+
+/* Blame the oldest resource that may still run on `n`, unless an older one is blamed already. With
+ * `like`, only a resource of that type or kind of claim counts, and none of the group `own`. */
+static void ask_node(struct inquiry *q, const struct node_record *n, const char *like,
+                     const struct group_record *own)
+{
+    for (unsigned i = 0; !node_is_up(n) && i < n->group_count; i++) {
+        const struct group_record *g = n->groups[i];
+
+        for (unsigned k = 0; g != own && group_may_still_run(g) && k < g->group.resource_count;
+             k++) {
+            const struct resource *r = g->group.resources[k];
+
+            if (resource_may_still_run(r) && (q->resource == NULL || r->id < q->resource->id) &&
+                (like == NULL || claim_types_overlap(like, r->type)))
+                blame(q, r);
+        }
+    }
+}
+
+static void ask_fencing_required(struct inquiry *q)
+{
+    for (unsigned i = 0; i < q->c->node_count; i++)
+        if (waives_fencing(q, q->c->nodes[i]))
+            ask_node(q, q->c->nodes[i], NULL, NULL);
 }
 
 /* ------------------------------------ commands that give or start a claim */
@@ -260,16 +319,17 @@ static struct rule rule_of(enum command_kind kind)
         return (struct rule){ask_resource_online, ISOLATED};
     case COMMAND_RESOURCE_RESTART:
         return (struct rule){ask_restart, ISOLATED};
+    case COMMAND_CLUSTER_SET:
+    case COMMAND_NODE_SET:
+        return (struct rule){ask_fencing_required, ISOLATED};
 
-    /* These end a wait on purpose: they say that the node is off, or that it need not be. */
+    /* These end a wait on purpose: they say that the node is off, or has ended what it ran. */
     case COMMAND_FENCE_CONFIRM:
     case COMMAND_FENCE_RESULT:
     case COMMAND_NODE_ENDED:
     case COMMAND_NODE_UP:
     case COMMAND_NODE_DOWN:
     case COMMAND_CLUSTER_RECOVER:
-    case COMMAND_CLUSTER_SET:
-    case COMMAND_NODE_SET:
     /* These start only what was wanted online before, and placement keeps a waiting group. */
     case COMMAND_TICK:
     case COMMAND_REPORT:
@@ -340,10 +400,33 @@ uint32_t double_run_check(struct cluster *c, const struct command *cmd, struct r
     const char *name = q.resource != NULL ? q.resource->name : q.waiting->group.name;
     const char *node = q.waiting->owner->node.name;
     const char *claim = q.claim.len > 0 ? q.claim.name : "";
+    /* The calls for settings lack the option: `fence confirm` does all that it would do. */
+    const char *option = rule.ask != ask_fencing_required ? "; --risk-running-twice overrides" : "";
     return refuse(
         ret, rule.code,
         "%.*s may still run on %.*s%s%.*s, and this could make it run twice: wait, or say "
-        "with `fence confirm` that the node is off; --risk-running-twice overrides",
+        "with `fence confirm` that the node is off%s",
         shown_len(name, strlen(name)), name, shown_len(node, strlen(node)), node,
-        q.claim.len > 0 ? " with " : "", shown_len(claim, q.claim.len), claim);
+        q.claim.len > 0 ? " with " : "", shown_len(claim, q.claim.len), claim, option);
+}
+
+const struct resource *double_run_suspect(const struct cluster *c, const struct command *cmd)
+{
+    struct inquiry q = {0};
+    const struct resource_record *r =
+        cmd->kind == COMMAND_RESOURCE_SET ? find_resource_by_name(c, cmd->name) : NULL;
+    const struct group_record *own = NULL;
+    const char *type = NULL;
+    struct claim given;
+
+    if (cmd->kind == COMMAND_RESOURCE_CREATE) {
+        type = cmd->settings.type;
+        own = find_group_by_name(c, cmd->settings.group);
+    } else if (r != NULL && claim_given(r->resource.type, &cmd->settings.properties, &given)) {
+        type = r->resource.type;
+        own = group_record(r->resource.group);
+    }
+    for (unsigned i = 0; type != NULL && i < c->node_count; i++)
+        ask_node(&q, c->nodes[i], type, own);
+    return q.resource;
 }

@@ -34,6 +34,13 @@ const char *claim_property(const char *type)
     return n != NULL ? n->property : NULL;
 }
 
+bool claim_types_overlap(const char *type, const char *other)
+{
+    const struct naming *a = naming_of(type), *b = naming_of(other);
+
+    return a != NULL && b != NULL ? a->kind == b->kind : strcmp(type, other) == 0;
+}
+
 static bool begins_with(const char *text, const char *prefix)
 {
     return strncmp(text, prefix, strlen(prefix)) == 0;

@@ -4,6 +4,7 @@
 
 #include "base/text.h"
 #include "groupmgr/claim.h"
+#include "groupmgr/double_run.h"
 #include "node/api/build.h"
 #include "node/stop_times.h"
 #include "resources/types/types.h"
@@ -77,6 +78,13 @@ const char *misgiving_of_settings(const struct cluster *c, const struct command 
 
     if (!is_new && r == NULL)
         return NULL;
+    const struct resource *lost = double_run_suspect(c, cmd);
+    if (lost != NULL)
+        return arena_printf(
+            a,
+            "resource %s may still run on %s: if %s is the same service or uses the "
+            "same data, do not start it until that node is off",
+            lost->name, cluster_node(c, lost->group->owner)->name, cmd->name);
     const char *type = is_new ? cmd->settings.type : r->type;
     const char *wrong = wrong_value(cmd, type_find(type), r, a);
     if (wrong != NULL)

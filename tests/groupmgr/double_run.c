@@ -171,6 +171,40 @@ Test(double_run, what_cannot_double_is_accepted)
     world_teardown(&w);
 }
 
+Test(double_run, the_last_requirement_of_fencing_is_not_switched_off)
+{
+    struct world w;
+
+    setup(&w, LEVEL_MAX, FOR_FENCING);
+    world_do(&w, "down C"); /* Nothing ran there. */
+    world_do(&w, "down A");
+    check_code(world_do(&w, "cluster fencingrequired 0"), ISOLATED);
+    check_code(world_do(&w, "cluster ParallelMoves 1"), 0);
+    check_code(world_do(&w, "configure A FencingRequired 1"), 0);
+    check_code(world_do(&w, "cluster FencingRequired 0"), 0);
+    check_code(world_do(&w, "configure B FencingRequired 0"), 0);
+    check_code(world_do(&w, "configure A FencingRequired 0"), ISOLATED);
+    end_wait(&w, FOR_FENCING);
+    check_code(world_do(&w, "configure A FencingRequired 0"), 0);
+    world_teardown(&w);
+}
+
+Test(double_run, another_name_of_a_disk_is_suspect)
+{
+    const struct command create = CREATE("new", "web", "/dev/sdb");
+    struct world w;
+
+    setup(&w, LEVEL_MAX, FOR_FENCING);
+    cr_assert_null(double_run_suspect(w.cluster, &create));
+    world_do(&w, "down A");
+    cr_assert_eq(double_run_suspect(w.cluster, &create), world_resource(&w, "disk"));
+    cr_assert_not_null(
+        double_run_suspect(w.cluster, &(struct command)SET("other", "Device", "/x")));
+    cr_assert_null(double_run_suspect(w.cluster, &(struct command)SET("other", "Directory", "/x")));
+    cr_assert_null(double_run_suspect(w.cluster, &(struct command)CREATE("new", "db", "/x")));
+    world_teardown(&w);
+}
+
 Test(double_run, a_group_is_not_deleted)
 {
     struct world w;
