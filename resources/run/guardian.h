@@ -145,6 +145,8 @@ struct guardian_events {
     /* The main process ended; `status` is that of waitpid(). The guardian now ends all other
      * processes of the service, unless guardian_stop() was called or the process was a driver. */
     void (*exited)(int status, void *data);
+    /* The main process was a shell, which the stop signal has ended. Now its program has ended. */
+    void (*exited_behind_shell)(int status, void *data);
     /* A command that ran beside the service has ended. */
     void (*ran)(enum guardian_command command, int status, void *data);
     /* CONTROL has ended, or was not started: GUARDIAN_NOT_RUN. */

@@ -44,9 +44,10 @@ enum guardian_news {
     GUARDIAN_REMARK,   /* text */
     GUARDIAN_NOTIFIED, /* value: ready, detail: extend_ms, text: status */
     GUARDIAN_STALLED,
-    GUARDIAN_EXCEEDED,   /* text */
-    GUARDIAN_WATCHES,    /* value: the watch of inotify(7) on its log */
-    GUARDIAN_CONTROLLED, /* value: status, detail: the low half of the request's number */
+    GUARDIAN_EXCEEDED,     /* text */
+    GUARDIAN_WATCHES,      /* value: the watch of inotify(7) on its log */
+    GUARDIAN_CONTROLLED,   /* value: status, detail: the low half of the request's number */
+    GUARDIAN_BEHIND_SHELL, /* value: status */
 };
 
 /* The step at which the start of the service failed. */

@@ -32,6 +32,8 @@ static void hear_about_service(struct guardian *g, const struct guardian_message
         events->notified(&notice, g->data);
     else if (m->news == GUARDIAN_STALLED && events->stalled != NULL)
         events->stalled(g->data);
+    else if (m->news == GUARDIAN_BEHIND_SHELL && events->exited_behind_shell != NULL)
+        events->exited_behind_shell(m->value, g->data);
 }
 
 static void hear(struct guardian *g, const struct guardian_message *m)

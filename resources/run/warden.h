@@ -40,6 +40,8 @@ struct warden {
     int exec;   /* Pipe that tells whether the main process became the shell; -1: that is known. */
     pid_t main; /* 0 once it has ended. */
     pid_t main_group;
+    /* The program for which the shell waited when it got the stop signal; 0: none. */
+    pid_t behind_shell;
     pid_t beside[GUARDIAN_COMMAND_COUNT]; /* All but MAIN; 0: not running. */
     uint64_t control_number;              /* Of the last request to run CONTROL. */
     const char *cgroup; /* Of version 2, with all processes of the service; NULL: none. */

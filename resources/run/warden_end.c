@@ -1,6 +1,9 @@
 /* Reaps and ends the processes of a guardian's service. */
 #include <errno.h>
+#include <fcntl.h>
 #include <signal.h>
+#include <stdio.h>
+#include <string.h>
 #include <sys/wait.h>
 #include <time.h>
 #include <unistd.h>
@@ -43,6 +46,41 @@ static void terminate_rest(const struct warden *w)
     tree_release(&tree);
 }
 
+static bool is_shell(pid_t pid)
+{
+    char path[32], name[4];
+    ssize_t len;
+    int fd;
+
+    snprintf(path, sizeof path, "/proc/%d/comm", (int)pid);
+    fd = open(path, O_RDONLY | O_CLOEXEC);
+    if (fd < 0)
+        return false;
+    len = read(fd, name, sizeof name);
+    close(fd);
+    return len == 3 && memcmp(name, "sh\n", 3) == 0;
+}
+
+/* Get the only child of `pid` if that is still the shell, as with a command line without `exec`;
+ * else 0. The shell dies of the stop signal at once, so its status says nothing about the stop. */
+static pid_t find_behind_shell(pid_t pid)
+{
+    struct tree tree = {0};
+    unsigned count = 0;
+    pid_t child = 0;
+
+    if (is_shell(pid))
+        tree_find(&tree, pid, NULL, 0);
+    for (size_t i = 0; i < tree.count; i++) {
+        if (tree.processes[i].parent != pid)
+            continue;
+        child = tree.processes[i].pid;
+        count++;
+    }
+    tree_release(&tree);
+    return count == 1 ? child : 0;
+}
+
 void warden_terminate(struct warden *w)
 {
     if (w->remains) {
@@ -53,8 +91,10 @@ void warden_terminate(struct warden *w)
     w->terminated = true;
     /* Before the main process runs the shell, it may have no group yet, and the signal would be
      * lost: warden_main_told() sends it later. */
-    if (w->main != 0 && w->exec < 0)
-        kill(-w->main_group, w->plan->stop_signal != 0 ? w->plan->stop_signal : SIGTERM);
+    if (w->main == 0 || w->exec >= 0)
+        return;
+    w->behind_shell = find_behind_shell(w->main);
+    kill(-w->main_group, w->plan->stop_signal != 0 ? w->plan->stop_signal : SIGTERM);
 }
 
 static void main_ended(struct warden *w, int status)
@@ -80,6 +120,10 @@ static void ended(struct warden *w, pid_t pid, int status)
     if (pid == w->main) {
         main_ended(w, status);
         return;
+    }
+    if (pid == w->behind_shell) {
+        w->behind_shell = 0;
+        warden_tell(w, GUARDIAN_BEHIND_SHELL, status, 0);
     }
     for (unsigned i = 0; i < GUARDIAN_COMMAND_COUNT; i++) {
         if (w->beside[i] != pid)

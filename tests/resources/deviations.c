@@ -144,6 +144,31 @@ Test(deviations, a_service_that_is_killed_in_its_stop_has_a_code)
     world_teardown(&w);
 }
 
+Test(deviations, a_program_that_is_killed_behind_its_shell_has_a_code)
+{
+    struct world w;
+
+    begin_process(&w,
+                  "sh -c 'trap \"echo told >told\" TERM; echo $$ >pid; until test -e gate; "
+                  "do sleep 0.05; done; kill -KILL $$'; exit",
+                  "StopTimeout", "600000");
+    uint64_t stop = world_offline(&w, RES);
+    world_wait_file(&w, "told", "told");
+    open_gate(&w);
+    expect_offline(&w, stop, ERROR_PROCESS_ABORTED, "signal 9");
+    world_teardown(&w);
+}
+
+Test(deviations, a_crash_that_the_shell_reports_has_a_code)
+{
+    struct world w;
+
+    begin_process(&w, "ulimit -c 0; sh -c '" LOOP "'; exit", "StopCommand",
+                  "kill -SEGV $(cat pid)");
+    expect_offline(&w, world_offline(&w, RES), ERROR_PROCESS_ABORTED, "status 139");
+    world_teardown(&w);
+}
+
 Test(deviations, a_terminate_cuts_a_stop_short)
 {
     struct world w;

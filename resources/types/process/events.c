@@ -103,11 +103,14 @@ static void note_cut(struct handler *h, uint32_t code, const char *text)
     h->cut = text;
 }
 
-/* Return whether the main process has crashed, or was killed by a third party. Any exit status is
- * fine in a stop, and so is any signal that StopSignal or StopCommand may have sent. */
+/* Return whether the main process has crashed, or was killed by a third party. Any signal that
+ * StopSignal or StopCommand may have sent is fine in a stop. So is any exit status, except those by
+ * which a shell reports such an end of its program. */
 static bool has_crashed(const struct handler *h, int wait_status)
 {
-    int signal_number = WIFSIGNALED(wait_status) ? WTERMSIG(wait_status) : 0;
+    enum { SHELL_SIGNAL_BASE = 128 };
+    int signal_number = WIFSIGNALED(wait_status) ? WTERMSIG(wait_status)
+                                                 : WEXITSTATUS(wait_status) - SHELL_SIGNAL_BASE;
 
     if (h->killed || signal_number == h->plan.stop_signal)
         return false;
@@ -142,6 +145,15 @@ static void on_exited(int wait_status, void *data)
                  arena_printf(&h->arena, "its stop was cut short: %s", text));
     if (h->state != PROCESS_STOPPING)
         fail(h, ERROR_RESOURCE_FAILED, process_with_status(h, text, &h->arena));
+}
+
+static void on_exited_behind_shell(int wait_status, void *data)
+{
+    struct handler *h = data;
+
+    if (has_crashed(h, wait_status))
+        note_cut(h, ERROR_PROCESS_ABORTED,
+                 process_describe(&h->arena, "its stop was cut short: ", wait_status));
 }
 
 static void on_ready_again(uv_timer_t *timer)
@@ -359,6 +371,7 @@ const struct guardian_events process_guardian_events = {
     .started = on_started,
     .not_started = on_not_started,
     .exited = on_exited,
+    .exited_behind_shell = on_exited_behind_shell,
     .ran = on_ran,
     .controlled = on_controlled,
     .remark = on_remark,
