@@ -5,6 +5,7 @@
 #include "groupmgr/double_run.h"
 #include "groupmgr/rules/terminate_budget.h"
 #include "groupmgr/rules/transfer.h"
+#include "groupmgr/state/level.h"
 #include "groupmgr/state/outcome_store.h"
 #include "groupmgr/state/predicates.h"
 #include "groupmgr/state/transition.h"
@@ -639,7 +640,8 @@ static void open_for_group(struct cluster *c, const struct command *cmd, const s
     o->instructed = cmd->operate.instructions.len > 0;
     o->stopping =
         asks_online(&call) ? operation_is_leaving(group_record(g)) : r != NULL && !o->forced;
-    if (asks_online(&call) && op->id != c->index)
+    /* At lower levels a replica may lack the earlier call. */
+    if (asks_online(&call) && op->id != c->index && c->level >= KEPT_OUTCOMES_LEVEL)
         proof_share(c, o);
     if (asks_offline(&call) && o->instructed && unconfirmed != NULL)
         fault_keep(o, FAULT_STOP, unconfirmed, g->owner, ERROR_HOST_NODE_NOT_AVAILABLE,
