@@ -399,6 +399,8 @@ uint32_t double_run_check(struct cluster *c, const struct command *cmd, struct r
         return 0;
     const char *name = q.resource != NULL ? q.resource->name : q.waiting->group.name;
     const char *node = q.waiting->owner->node.name;
+    if (q.claim.len > 0 && strcmp(q.claim.name, name) == 0) /* Avoid "nginx ... with nginx". */
+        q.claim.len = 0;
     const char *claim = q.claim.len > 0 ? q.claim.name : "";
     /* The calls for settings lack the option: `fence confirm` does all that it would do. */
     const char *option = rule.ask != ask_fencing_required ? "; --risk-running-twice overrides" : "";

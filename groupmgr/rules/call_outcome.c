@@ -97,11 +97,11 @@ static void fault_keep(struct outcome_record *o, enum fault_kind kind, const str
                                 .text = xstrdup(text)};
 }
 
-/* Return whether `o` is a drain that moves `g` or has moved it. */
+/* Return whether `o` is a drain of the node that `g` is or was drained from. An earlier call may
+ * have begun that move. */
 static bool drain_has_moved(const struct outcome *o, const struct group *g)
 {
-    return g->drained_from == o->source &&
-           (g->owner == o->source || g->placement.why.index >= o->id);
+    return g->drained_from == o->source;
 }
 
 /* Return whether `r` stops on `node` because the call wants it to. Its group may have another owner
@@ -141,10 +141,31 @@ static void proof_begin(struct cluster *c, struct outcome_record *o)
     o->proof_ms = now_ms < UINT64_MAX - ms ? now_ms + ms : UINT64_MAX;
 }
 
+/* Return whether the owner of `r` runs 0.1.0, and would report REPORT_CODE_UNPROVED if it knew that
+ * code. The names are those of that release, so they never change. */
+static bool is_unproved_on_old_node(const struct resource *r)
+{
+    static const char *const signs[] = {"ReadyCommand", "ReadyTcp", "ReadyHttp",
+                                        "ReadyNotify",  "OneShot",  "WaitUntilHealthy"};
+
+    if (node_level_max(group_record(r->group)->owner) >= KEPT_OUTCOMES_LEVEL)
+        return false;
+    for (unsigned i = 0; i < r->property_count; i++) {
+        const struct property *p = &r->properties[i];
+        bool is_on = p->type == PROPERTY_DWORD ? p->dword != 0 : strcmp(p->text, "0") != 0;
+
+        for (size_t k = 0; is_on && k < sizeof signs / sizeof signs[0]; k++)
+            if (name_equal(p->name, signs[k]))
+                return false;
+    }
+    return name_equal(r->type, "Generic Application") || name_equal(r->type, "Docker Container") ||
+           name_equal(r->type, "Podman Container");
+}
+
 static void note_start(struct cluster *c, struct outcome_record *o, const struct resource *r,
                        uint32_t code, const char *text)
 {
-    if (code == REPORT_CODE_UNPROVED) {
+    if (code == REPORT_CODE_UNPROVED || (code == 0 && is_unproved_on_old_node(r))) {
         if (!asks_offline(&o->outcome) && is_about(&o->outcome, r))
             proof_begin(c, o);
     } else if (code != 0) {

@@ -612,3 +612,43 @@ Test(call_outcome, an_offline_waits_for_the_budget_after_a_recovery)
     check_outcome(&w, id, "done", 0);
     world_teardown(&w);
 }
+
+Test(call_outcome, a_repeated_drain_waits_for_the_moves_of_the_first)
+{
+    struct world w;
+
+    setup_running(&w, LEVEL_MAX);
+    call(&w, "pause A drain");
+    world_do(&w, "report app offline");
+    world_do(&w, "report disk offline");
+    uint64_t id = call(&w, "pause A drain");
+    check_outcome(&w, id, "open", 0);
+    world_run(&w);
+    check_outcome(&w, id, "done", 0);
+    world_teardown(&w);
+}
+
+Test(call_outcome, a_process_on_a_node_of_an_older_release_must_stay_online_too)
+{
+    const struct command up = {.kind = COMMAND_NODE_UP,
+                               .name = "old",
+                               .node_up = {.node = 2, .levels.max = 3, .disk = "old"}};
+    const struct command create = {.kind = COMMAND_RESOURCE_CREATE,
+                                   .name = "app",
+                                   .settings = {.group = "db", .type = "Generic Application"}};
+    struct world w;
+
+    world_setup_at_level(&w, 3, "A; db");
+    check_code(world_apply(&w, &up), 0);
+    check_code(world_apply(&w, &create), 0);
+    uint64_t id = call(&w, "online db on old");
+    world_do(&w, "report app online");
+    check_outcome(&w, id, "open", 0);
+    world_do(&w, "wait %d", OUTCOME_START_PROOF_MS);
+    check_outcome(&w, id, "done", 0);
+    world_do(&w, "set app ReadyCommand true");
+    id = call(&w, "restart app");
+    world_run(&w);
+    check_outcome(&w, id, "done", 0);
+    world_teardown(&w);
+}
