@@ -41,14 +41,15 @@ static void mend_later(struct episode *e, const char *step)
 
 static void create_guest(struct episode *e, char letter)
 {
-    static const unsigned budgets_ms[] = {0, 2000, 5000, 8000};
+    static const unsigned budgets_ms[] = {0, 3000, 8000, 8000};
     unsigned g = e->group;
 
     CALL(e,
          "resource-create name=v%u.%c other=v%u type=Virtual_Machine Domain:%c%u "
          "PendingTimeout:2000",
          g, letter, g, letter, g);
-    CALL(e, "resource-set name=v%u.%c TerminateBudget:%u", g, letter, budgets_ms[below(e, 4)]);
+    CALL(e, "resource-set name=v%u.%c TerminateBudget:%u StatePath:/states/0", g, letter,
+         budgets_ms[below(e, 4)]);
 }
 
 /* Create what the group lacks; the other calls are refused. */
@@ -105,7 +106,7 @@ static void edit(struct episode *e)
 
 static void bar_target(struct episode *e)
 {
-    pass(e, 1, e->to->profile.slow_ms_max);
+    e->at_ms += STOP_MS_MIN;
     CALL(e, "resource-remove-owner name=v%u.s other=n%u", e->group, e->target);
     pass(e, 500, 3000);
     CALL(e, "resource-add-owner name=v%u.s other=n%u", e->group, e->target);
@@ -137,10 +138,19 @@ static void stop_all(struct episode *e)
     mend_later(e, "on all");
 }
 
+static void isolate_owner(struct episode *e)
+{
+    hit_owner(e, "isolate");
+    e->at_ms += e->to->profile.lease_ms;
+    mend_later(e, "mend");
+}
+
 static void stop_without_quorum(struct episode *e)
 {
     hit_owner(e, "isolate");
-    stop_owner(e);
+    hit_owner(e, "stop");
+    e->at_ms += e->to->profile.lease_ms;
+    mend_later(e, "on all");
     schedule_add(e->to, e->at_ms, "mend");
 }
 
@@ -166,19 +176,20 @@ static void discard_guest(struct episode *e)
 
     if (below(e, 2) == 0)
         CALL(e, "group-offline name=v%u flags=1", g);
-    switch (below(e, 5)) {
+    switch (below(e, 6)) {
     case 0:
+    case 1:
         CALL(e, "resource-delete name=v%u.s", g);
         CALL(e, "resource-delete name=v%u.a", g);
         CALL(e, "group-delete name=v%u", g);
         break;
-    case 1:
+    case 2:
         CALL(e, "resource-set name=v%u.a Domain:other%u", g, g);
         break;
-    case 2:
+    case 3:
         CALL(e, "resource-rename name=v%u.a other=v%u.old", g, g);
         break;
-    case 3:
+    case 4:
         CALL(e, "resource-move name=v%u.a other=w%u", g, e->number);
         break;
     default:
@@ -212,10 +223,34 @@ static void replace_guest(struct episode *e)
 }
 
 static void (*const disturbances[])(struct episode *e) = {
-    cancel,       cancel,      force_offline, edit,          bar_target,          bar_target,
-    pause_target, lose_target, stop_owner,    stop_all,      stop_without_quorum, kill_monitor,
-    kill_monitor, kill_daemon, fail_guest,    replace_guest, replace_guest,
+    cancel,
+    cancel,
+    force_offline,
+    edit,
+    edit,
+    bar_target,
+    bar_target,
+    pause_target,
+    lose_target,
+    stop_owner,
+    stop_all,
+    stop_without_quorum,
+    stop_without_quorum,
+    isolate_owner,
+    isolate_owner,
+    kill_monitor,
+    kill_monitor,
+    kill_daemon,
+    fail_guest,
+    replace_guest,
 };
+
+static void disturb_call(struct episode *e)
+{
+    call(e);
+    e->at_ms += below(e, 2 * STOP_MS_MIN);
+    disturbances[below(e, sizeof disturbances / sizeof disturbances[0])](e);
+}
 
 void episodes_plan(struct schedule *to, uint64_t at_ms)
 {
@@ -233,9 +268,10 @@ void episodes_plan(struct schedule *to, uint64_t at_ms)
         pass(&e, 500, 4000);
         e.group = 1 + below(&e, GROUPS);
         e.target = 1 + below(&e, to->profile.machines);
-        call(&e);
-        pass(&e, 5, to->profile.slow_ms_max);
-        disturbances[below(&e, sizeof disturbances / sizeof disturbances[0])](&e);
-        pass(&e, 300, 3000);
+        if (below(&e, 6) == 0)
+            replace_guest(&e);
+        else
+            disturb_call(&e);
+        pass(&e, 800, 3000);
     }
 }

@@ -51,12 +51,21 @@ static struct {
     [FEATURE_COUNTED] = {"counted", 300, true},     [FEATURE_GUESTS] = {"guests", 400, true},
 };
 
+int feature_find(const char *name)
+{
+    for (int i = 0; i < FEATURES; i++)
+        if (strcmp(features[i].name, name) == 0)
+            return i;
+    return -1;
+}
+
 bool feature_switch_on(const char *name)
 {
-    for (unsigned i = 0; i < FEATURES; i++)
-        if (strcmp(features[i].name, name) == 0)
-            return features[i].on = true;
-    return false;
+    int feature = feature_find(name);
+
+    if (feature >= 0)
+        features[feature].on = true;
+    return feature >= 0;
 }
 
 /* Each draws from a stream of its own: switching one on changes no other. */
@@ -66,6 +75,11 @@ static bool has_feature(uint64_t seed, enum feature f)
 
     rng_seed(&r, seed, 20 + f);
     return rng_chance(&r, features[f].per_mille) && features[f].on;
+}
+
+bool feature_is_in(int feature, uint64_t seed)
+{
+    return has_feature(seed, (enum feature)feature);
 }
 
 /* Where a cluster is recovered, which nodes are left is hard enough to tell without evictions.

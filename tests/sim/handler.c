@@ -475,7 +475,7 @@ static void on_online(uv_timer_t *t)
         h->locked = true;
         h->context->events->locked(true, h->context->data);
     }
-    run_on_online(h->running->run);
+    run_on_online(h->running->run, h->context);
     if (h->running->run->has_lost_memory)
         status(h, HANDLER_ONLINE, ERROR_RESOURCE_FAILED, "it has booted anew");
     else
@@ -541,13 +541,33 @@ static void handler_offline(struct handler *h, const uint8_t *instructions, size
     bool dawdles = h->context->budget_ms > 0 && (sim.profile.guests == 0 || h->context->must_stop);
     bool hangs = chance(dawdles ? 500 : sim.profile.offline_hangs);
 
-    run_on_stop(h->running->run, instruction_of(instructions, len), h->context->destination);
+    run_on_stop(h->running->run, instruction_of(instructions, len), h->context);
     oracle_judge_instruction(h->running->run);
     if (h->context->destination != NULL && strcmp(h->context->destination, h->context->node) == 0)
         fail("%s is to move from %s to %s", h->context->resource, h->context->node,
              h->context->destination);
     h->online = false;
-    begin(h, rng_skewed(script(), 2, sim.profile.slow_ms_max), hangs, on_offline);
+    uint64_t least_ms = strcmp(h->context->type_name, "Dummy") != 0 ? STOP_MS_MIN : 0;
+    begin(h, least_ms + rng_skewed(script(), 2, sim.profile.slow_ms_max), hangs, on_offline);
+}
+
+static void on_withdrawn(uv_timer_t *t)
+{
+    struct handler *h = t->data;
+
+    stop_timers(h);
+    h->online = true;
+    run_on_stay(h->running->run);
+    status(h, HANDLER_STAYS_ONLINE, ERROR_CANCELLED, "its migration was aborted");
+}
+
+/* A guest aborts its live migration, unless it is too late for that. */
+static void handler_withdraw(struct handler *h)
+{
+    const struct run *r = h->running->run;
+
+    if (r->memory == MEMORY_PROMISED && r->copy_host != NULL && !chance(300))
+        begin(h, rng_skewed(script(), 1, 200), false, on_withdrawn);
 }
 
 static void on_terminated(uv_timer_t *t)
@@ -602,6 +622,7 @@ const struct handler_ops *handler_find(const struct type *type)
                                            .open = sim_open_handler,
                                            .online = handler_online,
                                            .offline = handler_offline,
+                                           .withdraw = handler_withdraw,
                                            .terminate = handler_terminate,
                                            .close = handler_close};
 

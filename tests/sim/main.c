@@ -15,7 +15,7 @@
 static const char usage[] =
     "usage: sim --seed N [--trace[=LEVEL]] [--steps] [--shrink FILE]\n"
     "       sim --file FILE... [--trace[=LEVEL]] [--shrink FILE] [--commands FILE]\n"
-    "       sim --seeds COUNT [--from N] [--jobs J] [--until-failure]\n"
+    "       sim --seeds COUNT [--from N] [--jobs J] [--until-failure] [--only FEATURE]\n"
     "with --with NAME: trouble that seeds do not bring by themselves yet\n";
 
 struct options {
@@ -24,21 +24,29 @@ struct options {
     int trace;
     unsigned jobs;
     const char *file, *shrink;
+    int only; /* The feature that a seed must have; -1: any seed is played. */
 };
 
 static bool parse(int argc, char **argv, struct options *o)
 {
     static const struct option longs[] = {
-        {"seed", required_argument, NULL, 's'},    {"seeds", required_argument, NULL, 'n'},
-        {"from", required_argument, NULL, 'f'},    {"jobs", required_argument, NULL, 'j'},
-        {"trace", optional_argument, NULL, 't'},   {"file", required_argument, NULL, 'F'},
-        {"shrink", required_argument, NULL, 'S'},  {"steps", no_argument, NULL, 'p'},
-        {"with", required_argument, NULL, 'w'},    {"commands", required_argument, NULL, 'c'},
-        {"until-failure", no_argument, NULL, 'u'}, {NULL, 0, NULL, 0},
+        {"seed", required_argument, NULL, 's'},
+        {"seeds", required_argument, NULL, 'n'},
+        {"from", required_argument, NULL, 'f'},
+        {"jobs", required_argument, NULL, 'j'},
+        {"trace", optional_argument, NULL, 't'},
+        {"file", required_argument, NULL, 'F'},
+        {"shrink", required_argument, NULL, 'S'},
+        {"steps", no_argument, NULL, 'p'},
+        {"with", required_argument, NULL, 'w'},
+        {"commands", required_argument, NULL, 'c'},
+        {"until-failure", no_argument, NULL, 'u'},
+        {"only", required_argument, NULL, 'o'},
+        {NULL, 0, NULL, 0},
     };
     int c;
 
-    *o = (struct options){.from = 1, .jobs = 1};
+    *o = (struct options){.from = 1, .jobs = 1, .only = -1};
     while ((c = getopt_long(argc, argv, "", longs, NULL)) != -1) {
         switch (c) {
         case 's':
@@ -71,6 +79,11 @@ static bool parse(int argc, char **argv, struct options *o)
             break;
         case 'c':
             commands_write_to(optarg);
+            break;
+        case 'o':
+            o->only = feature_find(optarg);
+            if (o->only < 0)
+                return false;
             break;
         case 'w':
             if (!feature_switch_on(optarg))
@@ -155,6 +168,11 @@ static int run_files(const struct options *o, int argc, char **argv, int first)
 
 /* ------------------------------------------------------------------- many seeds */
 
+static bool is_played(const struct options *o, uint64_t seed)
+{
+    return o->only < 0 || feature_is_in(o->only, seed);
+}
+
 static uint64_t work(const struct options *o, unsigned job)
 {
     char failure[FAILURE_BYTES];
@@ -163,6 +181,8 @@ static uint64_t work(const struct options *o, unsigned job)
     for (uint64_t seed = o->from + job;
          seed < o->from + o->seeds && !(o->until_failure && failed > 0); seed += o->jobs) {
         struct schedule s;
+        if (!is_played(o, seed))
+            continue;
         generate(&s, seed);
         if (!history_try(&s, failure)) {
             failed++;
@@ -197,8 +217,11 @@ static int run_many(const struct options *o)
         if (wait(&status) < 0 || !WIFEXITED(status) || WEXITSTATUS(status) != 0)
             bad++;
     double took = now_s() - began;
-    printf("%" PRIu64 " histories in %.1f s, %.1f a second; %s\n", o->seeds, took,
-           (double)o->seeds / took, bad == 0 ? "all hold" : "NOT all hold");
+    uint64_t played = 0;
+    for (uint64_t i = 0; i < o->seeds; i++)
+        played += is_played(o, o->from + i);
+    printf("%" PRIu64 " histories in %.1f s, %.1f a second; %s\n", played, took,
+           (double)played / took, bad == 0 ? "all hold" : "NOT all hold");
     return bad == 0 ? 0 : 1;
 }
 

@@ -2,6 +2,9 @@
 
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
+
+#include "groupmgr/state_paths.h"
 
 static struct run *newest;
 
@@ -43,7 +46,25 @@ static bool is_resumable(const struct run *former, const struct machine *on)
            (host == on || !link_is_cut(on->id, host->id));
 }
 
-void run_on_online(struct run *r)
+static const char *state_path_in(const struct value *properties)
+{
+    const char *path;
+
+    return value_get_str(properties, "StatePath", SIZE_MAX, &path) ? path : "";
+}
+
+/* A start looks into the present StatePath, and into the former ones that the cluster names. The
+ * cluster may not know those from before an upgrade or a recovery. */
+static void check_state_path(const struct run *former, const struct handler_context *context)
+{
+    if (sim.profile.level >= STATE_PATHS_LEVEL && oracle_epoch() == 1 &&
+        strcmp(former->state_path, state_path_in(context->properties)) != 0 &&
+        !value_has_str(context->state_paths, former->state_path))
+        fail("%s boots in silence: its memory is in the former StatePath %s", context->resource,
+             former->state_path);
+}
+
+void run_on_online(struct run *r, const struct handler_context *context)
 {
     const struct run *former = r->earlier;
 
@@ -52,17 +73,20 @@ void run_on_online(struct run *r)
         former = former->earlier;
     if (former == NULL || former->memory == MEMORY_NONE)
         return;
+    check_state_path(former, context);
     r->has_lost_memory = !is_resumable(former, r->machine);
     trace(1, "%s guest %s %s", r->machine->name, r->name,
           r->has_lost_memory ? "has lost its memory" : "is resumed");
 }
 
-void run_on_stop(struct run *r, uint32_t instruction, const char *destination)
+void run_on_stop(struct run *r, uint32_t instruction, const struct handler_context *context)
 {
+    const char *destination = context->destination;
     bool migrates = instruction % STOP_WAYS == STOP_MIGRATE && destination != NULL;
 
     trace(1, "%s process of %s is to stop, instruction %u", r->machine->name, r->name, instruction);
     r->instruction = instruction;
+    snprintf(r->state_path, sizeof r->state_path, "%s", state_path_in(context->newest));
     r->copy_host = migrates ? machine_of((uint32_t)atoi(destination + 1)) : NULL;
     if (r->claim[0] != '\0' && instruction % STOP_WAYS != STOP_TURN_OFF)
         r->memory = MEMORY_PROMISED;

@@ -9,6 +9,8 @@
 #define GUEST_TYPE "Virtual Machine"
 #define SERVICE_TYPE "Generic Application" /* It cannot tell when it is ready. */
 
+enum { STOP_MS_MIN = 400 }; /* Of these two types, so that a fault can hit their stops. */
+
 /* An instruction is a number that tells its call from others; 0: none. Its remainder by STOP_WAYS
  * says how a guest is to stop. */
 enum stop_way { STOP_TURN_OFF, STOP_SAVE, STOP_MIGRATE, STOP_WAYS };
@@ -35,6 +37,7 @@ struct run {
     enum run_end end;
     /* The model of StatePath: what the run leaves for the next one. */
     enum { MEMORY_NONE, MEMORY_PROMISED, MEMORY_SAVED, MEMORY_MIGRATED } memory;
+    char state_path[24];
     const struct machine *copy_host; /* Target of its live migration; NULL: none. */
     uint64_t copied_ns;
     struct run *earlier; /* The run of any resource that began before this one. */
@@ -43,9 +46,8 @@ struct run {
 /* Record a run on the current machine. It is valid until runs_release(). */
 struct run *run_begin(const struct handler_context *context, uint64_t operation);
 /* The run has come online. A guest resumes its memory, or sets `has_lost_memory`. */
-void run_on_online(struct run *r);
-/* The run is told to stop; `destination` is as in struct handler_context. */
-void run_on_stop(struct run *r, uint32_t instruction, const char *destination);
+void run_on_online(struct run *r, const struct handler_context *context);
+void run_on_stop(struct run *r, uint32_t instruction, const struct handler_context *context);
 void run_on_stay(struct run *r);
 void run_on_end(struct run *r, enum run_end end);
 /* Get the run that began last; `earlier` leads to all others. NULL: there is none. */
