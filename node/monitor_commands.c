@@ -171,7 +171,8 @@ void executor_order_offline(struct executor *x, struct local *l, const struct re
     }
     stop.insists = l->operation == r->operation;
     l->ordered_online = false;
-    l->instructions_told = false; /* The monitor drops them if the resource stays online. */
+    executor_tell_instructions(x, l, r);
+    l->instructions_told = false; /* They must be taken back if the resource stays online. */
     order_stop(x, l, r, stop);
 }
 

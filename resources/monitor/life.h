@@ -17,6 +17,7 @@ struct life {
     const uint8_t *instructions; /* Instructions of the online order; NULL: none. */
     size_t instructions_len;
     struct bytes stop_instructions; /* Of the stop that is under way, or of the next one. */
+    bool is_instructed;             /* The daemon has sent instructions in advance. */
     struct handler_context context; /* unit.c fills in `events` and `data`. */
     const struct handler_ops *ops;
     /* Why the life cannot begin: unknown type, bad or missing properties. 0: it can. */

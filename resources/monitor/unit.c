@@ -216,7 +216,10 @@ static void unit_on_stays(struct unit *u, uint32_t code, const char *text)
     stop_timers(u);
     u->must_end = u->may_retry = false;
     life_set_destination(u->life, NULL, NULL);
-    life_instruct(u->life, NULL, 0);
+    /* If the lease ends before the cluster has heard of this answer, the call still holds. So keep
+     * its instructions, unless the daemon is too old to take them back. */
+    if (!u->life->is_instructed)
+        life_instruct(u->life, NULL, 0);
     unit_limit_start(u, u->life->pending_timeout_ms); /* The limit of its checks. */
     unit_enter(u, MONITOR_ONLINE, code == 0 ? ERROR_RESOURCE_FAILED : code, text);
     unit_plan_checks(u);
@@ -453,10 +456,14 @@ void unit_configure(struct unit *u, const uint8_t *properties, size_t len)
 
 void unit_instruct(struct unit *u, const uint8_t *instructions, size_t len)
 {
-    if (u->waiting != NULL)
-        life_instruct(u->waiting, instructions, len);
-    else if (u->state == MONITOR_ONLINE_PENDING || u->state == MONITOR_ONLINE)
-        life_instruct(u->life, instructions, len);
+    struct life *life = u->waiting;
+
+    if (life == NULL && (u->state == MONITOR_ONLINE_PENDING || u->state == MONITOR_ONLINE))
+        life = u->life;
+    if (life == NULL)
+        return;
+    life->is_instructed = len > 0;
+    life_instruct(life, instructions, len);
 }
 
 void unit_withdraw(struct unit *u, uint64_t operation)
