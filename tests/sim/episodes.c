@@ -100,7 +100,8 @@ static void edit(struct episode *e)
 {
     CALL(e, "resource-set name=v%u.a StatePath:/states/%u", e->group, e->number);
     CALL(e, "group-rename name=v%u other=v%ux", e->group, e->group);
-    pass(e, 1, 1000);
+    e->at_ms += STOP_MS_MIN;
+    CALL(e, "resource-set name=v%u.a StatePath:/others/%u", e->group, e->number);
     CALL(e, "group-rename name=v%ux other=v%u", e->group, e->group);
 }
 

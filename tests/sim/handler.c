@@ -195,6 +195,13 @@ void truth_regroup(const struct cluster *c)
     }
 }
 
+void truth_on_group_deleted(const char *name)
+{
+    for (struct running *r = all; r != NULL; r = r->next)
+        if (strcmp(r->group, name) == 0)
+            snprintf(r->group, sizeof r->group, "#%llu", (unsigned long long)r->resource);
+}
+
 static void truth_end(struct running *r, enum run_end end)
 {
     run_on_end(r->run, end);

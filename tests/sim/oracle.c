@@ -283,6 +283,8 @@ static void judge(const struct cluster *c, const struct command *cmd, const stru
     if ((cmd->kind == COMMAND_RESOURCE_MOVE || cmd->kind == COMMAND_GROUP_RENAME) &&
         reply->code == 0)
         truth_regroup(c);
+    if (cmd->kind == COMMAND_GROUP_DELETE && reply->code == 0 && reply->index == index)
+        truth_on_group_deleted(cmd->name);
     for (unsigned i = 0; i < cluster_change_count(c); i++) {
         const struct event *e = cluster_change(c, i);
         /* What fell due just before the call was still wanted then. */

@@ -14,6 +14,8 @@ bool truth_runs_anything(uint32_t node);
 bool truth_is_active(uint64_t resource);
 /* The command with this index has declared the node down. */
 void truth_on_node_down(uint32_t node, uint64_t index);
+/* A later group with this name is another group. */
+void truth_on_group_deleted(const char *name);
 struct machine;
 /* Something there is not over with its lease: it has a TerminateBudget, or needs a reset. */
 bool truth_outlives_lease(const struct machine *m);
