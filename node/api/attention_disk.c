@@ -10,9 +10,11 @@
 /* The types that mount a file system, with the names of their properties. */
 static const struct mounter {
     const char *type, *kind, *options;
+    const char *device; /* Nothing is mounted without it. Agents may get theirs by Environment. */
 } mounters[] = {
-    {"File System", "Type", "Options"},
-    {"ocf:heartbeat:Filesystem", "fstype", "options"},
+    {"File System", "Type", "Options", "Device"},
+    {"ocf:heartbeat:Filesystem", "fstype", "options", NULL},
+    {"ocf:heartbeat:ZFS", "", "", NULL},
 };
 
 /* Of `ro` and `rw`, mount(8) obeys the last. */
@@ -42,7 +44,7 @@ static bool mounts_writable(const struct resource *r, const struct mounter *m, t
 {
     const char *options = text(r, m->options);
 
-    return text(r, claim_property(r->type))[0] != '\0' && !options_read_only(options) &&
+    return (m->device == NULL || text(r, m->device)[0] != '\0') && !options_read_only(options) &&
            !options_bind(options) && !list_has("tmpfs,ramfs,iso9660,squashfs", text(r, m->kind));
 }
 

@@ -66,6 +66,13 @@ Test(attention_disk, the_item_names_the_risk_and_the_command_that_ends_it)
     cr_expect_null(care_find(&t, KEY));
 }
 
+Test(attention_disk, a_zfs_pool_counts_and_so_does_a_device_from_the_environment)
+{
+    create("data", "ocf:heartbeat:ZFS", "pool");
+    create("logs", "ocf:heartbeat:Filesystem", "Environment");
+    care_expect(&t, KEY, "file systems data, logs can fail over without fencing");
+}
+
 Test(attention_disk, only_writable_shared_storage_counts)
 {
     static const struct {
