@@ -234,7 +234,7 @@ static int serve(const struct options *o, struct monitor_files *files, int ready
 int main(int argc, char **argv)
 {
     struct options o = {.watchdog = "/dev/watchdog"};
-    struct monitor_files files;
+    static struct monitor_files files; /* The lock lasts until the process ends. */
     int rc, ready_fd = -1;
     uint32_t code;
     char *dir, *own = NULL;
