@@ -124,10 +124,15 @@ def test_a_node_that_is_behind_gets_a_snapshot_although_that_was_deleted() -> No
 
 @contextlib.contextmanager
 def frozen(pid: int):
+    def stands_still() -> bool:
+        with contextlib.suppress(OSError):  # A thread may just end.
+            return all(") T " in path.read_text()
+                       for path in pathlib.Path(f"/proc/{pid}/task").glob("*/stat"))
+        return False
+
     os.kill(pid, signal.SIGSTOP)
     try:
-        wait_for(lambda: all(") T " in path.read_text()
-                             for path in pathlib.Path(f"/proc/{pid}/task").glob("*/stat")))
+        wait_for(stands_still)
         yield
     finally:
         os.kill(pid, signal.SIGCONT)
