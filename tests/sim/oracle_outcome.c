@@ -343,7 +343,7 @@ void oracle_compare_outcomes(const struct cluster *c)
         if (k->is_kept && k->id <= index &&
             (k->decided == 0 || k->decided >= index || index % ALL_EVERY == 0))
             compare(c, k);
-        if (k->runs && k->began <= index && host_of(k->source) == sim.current->machine)
+        if (k->runs && k->began <= index && sim.hosts[k->source] == sim.current->machine->id)
             note_informed(k);
     }
 }
