@@ -129,11 +129,14 @@ static void read_monitor_marks(const char *dir)
 static void read_log(const char *dir)
 {
     struct bytes tail = BYTES_INIT, more = BYTES_INIT;
+    struct log_source source = {.folder = dir, .service = "r", .id = 1};
     uint64_t end;
 
-    log_text_tail(dir, "r", 1, 2, &tail, &end);
+    log_text_tail(&source, 2, &tail, &end);
     log_text_clean(&tail);
-    log_text_after(dir, "r", 1, 1, &more, &end);
+    log_text_after(&source, 1, &more, &end);
+    log_index_release(&source.index);
+    log_index_release(&source.rotated_index);
     bytes_release(&tail);
     bytes_release(&more);
 }
