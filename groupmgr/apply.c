@@ -1,4 +1,3 @@
-#include <stdio.h>
 #include <string.h>
 
 #include "groupmgr/commands/access.h"
@@ -209,16 +208,19 @@ static bool settle_all(struct cluster *c)
     return !cut_off;
 }
 
-/* The command has made its change, so it cannot be refused any more. But a bare code would say that
- * all which follows from it has begun, such as the failbacks to a resumed node. */
+/* A success would tell a client that all which follows from its call has begun, such as the
+ * failbacks to a resumed node. The change itself cannot be taken back, and the error says so. A
+ * node that comes up or joins keeps its answer: it is a member now. */
 static void answer_cut_off(const struct cluster *c, const struct command *cmd, struct reply *reply)
 {
-    if (cmd->client != 0 && c->level >= CUT_OFF_CAUSE_LEVEL && reply->detail[0] == '\0' &&
-        (reply->code == 0 || reply->code == ERROR_IO_PENDING ||
-         reply->code == ERROR_CLUSTER_GROUP_QUEUED))
-        snprintf(reply->detail, sizeof reply->detail,
-                 "the change is stored, but a fault in Holdfast has cut off what "
-                 "follows from it; queued operations and failbacks have not begun");
+    if (cmd->client == 0 || c->level < CUT_OFF_CAUSE_LEVEL || cmd->kind == COMMAND_NODE_UP ||
+        cmd->kind == COMMAND_NODE_JOIN)
+        return;
+    if (reply->code == 0 || reply->code == ERROR_IO_PENDING ||
+        reply->code == ERROR_CLUSTER_GROUP_QUEUED)
+        reply->code = refuse(reply, ERROR_INTERNAL_ERROR,
+                             "the change is stored, but a fault in Holdfast has cut off what "
+                             "follows from it; queued operations and failbacks have not begun");
 }
 
 /* An offline has nothing to begin if its group is on a lost node. The group may still run there, so
@@ -254,10 +256,11 @@ static void dispatch(struct cluster *c, const struct command *cmd, struct reply 
         reply->code = handlers[cmd->kind](c, cmd, reply);
     else
         reply->code = refuse(reply, ERROR_INVALID_PARAMETER, "command %u", (unsigned)cmd->kind);
-    if (!settle_all(c))
-        answer_cut_off(c, cmd, reply);
+    bool settled = settle_all(c);
     outcome_open(c, cmd, reply->code);
     outcomes_follow(c, first_event);
+    if (!settled)
+        answer_cut_off(c, cmd, reply);
     if (reply->code == 0 && c->level >= KEPT_OUTCOMES_LEVEL)
         answer_unconfirmed_offline(c, reply);
     c->by = NULL;

@@ -110,7 +110,7 @@ Test(effort, a_circle_through_the_queue_is_cut_off_and_the_next_change_goes_on, 
     check_code(set_capacities(&w), 0);
     cr_assert_null(cut_event(&w));
     planted = LOOP_QUEUE;
-    check_code(set_capacities(&w), 0);
+    check_code(set_capacities(&w), ERROR_INTERNAL_ERROR);
     cr_assert_eq(cut_event(&w)->cause, CAUSE_RULES_CUT_OFF);
     cr_assert_not_null(strstr(w.reply.detail, "cut off"));
     check_text(cut_event(&w)->name, "empty");
