@@ -80,9 +80,10 @@ static struct ending probe(void)
     return run(ACTION_MONITOR, setting("MonitorTimeout"));
 }
 
+/* A degraded service runs. A code with its success would fail the call: see driver_deviate(). */
 static enum driver_outcome say(enum driver_outcome outcome, struct ending e)
 {
-    return driver_say(outcome, e.code, "%s", e.text);
+    return driver_say(outcome, outcome == DRIVER_DONE ? 0 : e.code, "%s", e.text);
 }
 
 static bool runs_promoted(struct ending e)
