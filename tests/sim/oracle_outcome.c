@@ -204,6 +204,9 @@ static bool stops_for(const struct call *k, const struct resource *r, const stru
         return false;
     if (is_drain(k))
         return op->id >= k->id && op->cause == CAUSE_DRAIN;
+    /* A forced offline of another resource may run beside a call for one resource. */
+    if (k->resource != 0 && e->command == COMMAND_RESOURCE_OFFLINE && e->index != k->id)
+        return false;
     return k->runs && r->group->id == k->group;
 }
 
@@ -220,6 +223,10 @@ static void follow_events(const struct cluster *c, struct call *k)
             continue;
         if (stops_for(k, r, e) && (p = add_part(k, r->id)) != NULL && p->stops == NULL)
             p->stops = last_online(r->id, e->node);
+        /* A drain outlasts a refused stop. A later crash of that resource is no stop of it. */
+        if (is_drain(k) && e->cause == CAUSE_STAYED_ONLINE && e->to == RESOURCE_ONLINE &&
+            (p = find_part(k, r->id)) != NULL)
+            p->stops = NULL;
         if (e->from == RESOURCE_ONLINE_PENDING && e->to == RESOURCE_ONLINE &&
             (p = find_part(k, r->id)) != NULL)
             p->online_ms = cluster_call_ms(c);
