@@ -46,8 +46,8 @@ struct outcome_record {
         uint32_t node;
         enum cause cause;
         bool gives_way;
-        bool has_moved; /* This event or an earlier one was a step of a move. */
-    } last; /* The last event that named the call's operation. */
+        bool has_moved;       /* This event or an earlier one was a step of a move. */
+    } last;                   /* The last event that named the call's operation. */
     struct group_moment rest; /* When the group ceased to be Pending after the operation. */
     struct outcome_record *next_noted;
 

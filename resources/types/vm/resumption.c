@@ -104,7 +104,7 @@ struct search {
     uint64_t ran;                                     /* The highest token of a `ran`; 0: none. */
     const char *former;                               /* A former StatePath; NULL: none. */
     const char *unread;                               /* Why one cannot be read; NULL: all can. */
-    bool is_new; /* The guest has not run or stopped with the present StatePath. */
+    bool is_new;       /* The guest has not run or stopped with the present StatePath. */
     bool has_last_run; /* There is a `ran` that may be from the last run of the guest. */
 };
 
