@@ -77,6 +77,8 @@ static void local_set(struct executor *x, const struct monitor_resource *m)
     l->state = m->state;
     l->locked = m->locked;
     l->code = m->code;
+    if (m->state_lost)
+        l->state_lost = m->operation;
     l->refusal = m->refusal;
     l->embedded_failure = m->embedded_failure;
     l->unwatched = m->unwatched;
@@ -305,6 +307,14 @@ static uint32_t online_code(const struct local *l, const struct resource *r)
 
 static void while_online_pending(struct executor *x, struct local *l, const struct resource *r)
 {
+    /* The cluster must hear of a lost state, also if the resource has ended since: a restart would
+     * hide the loss. This is like a report that was delayed; that of the end follows it. */
+    if (l->state_lost == r->operation &&
+        (l->operation != r->operation || l->state != MONITOR_ONLINE)) {
+        report(x, l, REPORT_ONLINE, ERROR_RESOURCE_FAILED,
+               "it has started without the state that it was to resume", r->operation);
+        return;
+    }
     /* Do not start a life again that ended with its monitor. A report that the life has failed may
      * be on its way. That report tells the cluster that nothing of the resource runs. */
     if (l->lost >= r->operation ||

@@ -48,6 +48,8 @@ struct local {
     uint64_t configured;      /* The `changed_index` of the resource at that time. */
     uint64_t withdrawn;       /* The last stop that this daemon has withdrawn; 0: none. */
     UT_hash_handle hh;
+    /* The last operation for which the monitor has reported `state_lost`; 0: none. */
+    uint64_t state_lost;
 };
 
 struct queued_report {

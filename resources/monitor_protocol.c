@@ -152,6 +152,7 @@ void monitor_resource_write(const struct monitor_resource *r, struct sink *s)
     more += r->embedded_failure;
     more += r->unwatched;
     more += r->ended;
+    more += r->state_lost;
     more += r->obstacle != NULL;
     sink_map(s, 8 + more);
     sink_kv_uint(s, "id", r->id);
@@ -171,6 +172,8 @@ void monitor_resource_write(const struct monitor_resource *r, struct sink *s)
         sink_kv_bool(s, "unwatched", true);
     if (r->ended)
         sink_kv_bool(s, "ended", true);
+    if (r->state_lost)
+        sink_kv_bool(s, "state_lost", true);
     if (r->obstacle != NULL)
         sink_kv_str(s, "obstacle", r->obstacle);
 }
@@ -194,6 +197,7 @@ uint32_t monitor_resource_read(const struct value *v, struct monitor_resource *r
     value_get_bool(v, "embedded", &r.embedded_failure);
     value_get_bool(v, "unwatched", &r.unwatched);
     value_get_bool(v, "ended", &r.ended);
+    value_get_bool(v, "state_lost", &r.state_lost);
     value_get_str(v, "obstacle", MONITOR_OBSTACLE_BYTES_MAX, &r.obstacle);
     r.refusal = (enum monitor_refusal)refusal;
     r.state = (enum monitor_resource_state)state;

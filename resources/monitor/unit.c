@@ -65,6 +65,8 @@ static void unit_enter(struct unit *u, enum monitor_resource_state next, uint32_
                     monitor_state_name(u->state), monitor_state_name(next), u->operation,
                     text[0] == '\0' ? "" : ": ", text, code);
     unit_end_controls(u); /* Only an online resource has any. */
+    if (u->state == MONITOR_ONLINE_PENDING && next == MONITOR_ONLINE)
+        u->state_lost = code != 0;
     u->state = next;
     u->code = code;
     set_text(&u->text, text);
@@ -327,6 +329,7 @@ static void unit_start(struct unit *u, struct life *life)
         why.refusal = MONITOR_REFUSES_NODES;
     u->operation = life->operation;
     u->checkpoint = 0;
+    u->state_lost = false;
     u->refusal = MONITOR_REFUSES_NOTHING;
     u->forget = false;
     u->ended = u->was_online = u->must_end = u->may_retry = false;
@@ -534,6 +537,7 @@ void unit_describe(const struct unit *u, struct monitor_resource *ret)
         .refusal = u->refusal,
         .embedded_failure = u->embedded_failure,
         .unwatched = u->unwatched,
+        .state_lost = u->state_lost,
         .ended = u->ended && u->state == MONITOR_OFFLINE,
         .obstacle = u->obstacle,
     };

@@ -22,6 +22,7 @@ struct unit {
     bool locked;
     bool embedded_failure;
     bool unwatched;
+    bool state_lost;              /* It outlasts the life: the daemon may be away meanwhile. */
     enum monitor_refusal refusal; /* In FAILED: where it is useless to try again. */
     bool may_stay;                /* In OFFLINE_PENDING: see struct monitor_stop. */
     bool may_retry;               /* The handler's offline() came without `must_stop`. */
