@@ -129,8 +129,8 @@ static void expect_end_with(uint32_t budget_ms)
     world_setup(&w);
     begin(&w, "exit 3", "echo stop >> said; exec sleep 1000", "60000", budget_ms);
     world_wait_file(&w, "said", "stop\n");
-    end_ms = clock_boot_ms();
-    monitor_set_lease(w.link.monitor, 42, end_ms, end_ms - 1);
+    end_ms = clock_boot_ms() - 1;
+    monitor_set_lease(w.link.monitor, 42, clock_boot_ms(), end_ms);
     world_wait_state(&w, RES, MONITOR_FAILED);
     cr_assert_geq(clock_boot_ms(), end_ms + budget_ms);
     cr_assert_lt(clock_boot_ms(), end_ms + 30000);
