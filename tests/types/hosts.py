@@ -81,6 +81,10 @@ class Host:
         """Of the machine's processes whose command line matches."""
         return [int(pid) for pid in self.machine.try_run("pgrep", "-f", pattern).stdout.split()]
 
+    def pid(self, pattern: str) -> int:
+        """Waits for a process whose command line matches: a script may be just before its exec."""
+        return wait_for(lambda: self.pids(pattern), f"a process matches {pattern}")[0]
+
     def install(self, peers: list[Machine], lease_ms: int | None) -> None:
         """The programs are copied: the tree may be below /tmp, and machines have their own."""
         programs = {"sbin": ["holdfastd", "holdfast-monitor"], "bin": ["holdfast"],

@@ -123,7 +123,7 @@ def mounted_on(node, *properties):
 def frozen_user(node, folder):
     node.sh(f"cd {folder}; setsid sleep 4242 </dev/null >held 2>&1 &")
     wait_for(lambda: node.pids("^sleep 4242$"), "the user runs")
-    node.sh(f"kill -STOP {node.pids('^sleep 4242$')[0]}")
+    node.sh(f"kill -STOP {node.pid('^sleep 4242$')}")
 
 
 def lose_lease(node, frozen="holdfastd"):

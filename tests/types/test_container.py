@@ -267,7 +267,7 @@ def test_it_runs_and_stops_without_its_engine_and_cannot_be_started_again(engine
         box.kill_driver()
         wait_for(lambda: "health is unknown" in box.do("logs"), "the engine is missed")
         assert box.sleepers() and '"Online"' in box.shown()
-        box.node.sh(f"kill -KILL {box.node.pids(f'^hf-guardian: {box.name}$')[0]}")
+        box.node.sh(f"kill -KILL {box.node.pid(f'^hf-guardian: {box.name}$')}")
         wait_for(lambda: not box.sleepers(), "the container is killed")
         box.wait("Failed")
     finally:

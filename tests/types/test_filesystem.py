@@ -416,7 +416,7 @@ printf '%s\\0' "$@" >/tmp/words.new; mv /tmp/words.new /tmp/words; exec sleep 10
     wait_for(node.path("/tmp/words").exists, "mount runs")
     # A process that dies stays until its tracer has waited for it, which this one never does.
     node.write("/tmp/trace", TRACER, 0o755)
-    mount.spawn(f"exec /tmp/trace {node.pids('^sleep 1000$')[0]} nap")
+    mount.spawn(f"exec /tmp/trace {node.pid('^sleep 1000$')} nap")
     node.holdfast("group", "cancel", f"g{mount.name}")
     mount.wait_until_stuck()
     node.sh(f"xargs -0 mount </tmp/words; kill {mount.naps()[0]}")
