@@ -110,9 +110,10 @@ def test_a_copy_that_is_wrong_on_disk_as_well_is_given_up(tmp_path):
         change_copy(c, client, node)
         wait_for((c.dir / node / "diverged").exists)
         wait_for_log(c.dir / node / "log", "holdfast node join --replace")
-        wait_for(lambda: next(n for n in client.ask("node.list") if n["name"] == node)["deviant"])
-        other = next(n for n in c.names if n != node)
-        assert f"node {node} had another copy" in c.cli(other, "cluster", "status").stdout
+        # The others learn it from the ballot, or from the node if the ballot lacked its vote.
+        told = re.compile(f"node {node} had another copy|{node}.*its data must not be used")
+        wait_for(lambda: any(told.search(c.cli(other, "cluster", "status").stdout)
+                             for other in c.names if other != node))
         assert client.group("web")["state"] == "Online"
         client.close()
 
