@@ -119,7 +119,7 @@ static void log_end(pid_t child, int status, int wait_ms)
              how, number, wait_ms);
 }
 
-int supervise(int (*worker)(void *data), void *data)
+int supervise(int (*worker)(void *data), void (*before_retry)(void *data), void *data)
 {
     bool stopping = false;
     int pause_ms = 0;
@@ -148,6 +148,8 @@ int supervise(int (*worker)(void *data), void *data)
                       strerror(fork_errno), wait_ms);
         if (pause_for(&set, wait_ms))
             return EXIT_ORDERLY;
+        if (before_retry != NULL && WIFEXITED(status) && WEXITSTATUS(status) == EXIT_TEMPORARY)
+            before_retry(data);
         pause_ms = pause_ms == 0                 ? PAUSE_MS_MIN
                    : pause_ms * 2 > PAUSE_MS_MAX ? PAUSE_MS_MAX
                                                  : pause_ms * 2;

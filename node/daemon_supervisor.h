@@ -12,8 +12,11 @@
  * good order or for good (EXIT_... of daemon.h). If the child keeps failing within a second, or
  * cannot be started, its starts are at least 100 ms apart. This interval doubles each time, up to 5
  * s. SIGTERM and SIGINT are passed on. The child dies with this process. Returns the status with
- * which this process must exit. */
-int supervise(int (*worker)(void *data), void *data);
+ * which this process must exit.
+ *
+ * After a child that could not start (EXIT_TEMPORARY), `before_retry` is called in this process
+ * right before the next one is forked. It may be NULL. */
+int supervise(int (*worker)(void *data), void (*before_retry)(void *data), void *data);
 
 /* Make the supervisor reopen its log. The supervisor also does so on SIGHUP, and passes that signal
  * on to the daemon. The daemon calls this function in case only the daemon got the signal. Does

@@ -83,8 +83,38 @@ static void take_threads(void)
     unsetenv(name);
 }
 
+struct launch {
+    const char *path; /* Of the configuration, as given: a symbolic link may be redirected. */
+    struct config *config;
+};
+
+/* Read the configuration again, since the operator may have corrected what the start failed for.
+ * The log stays as it is: the supervisor has it open. */
+static void reload_config(void *data)
+{
+    const struct launch *l = data;
+    struct config fresh;
+
+    if (config_load(l->path, stderr, &fresh) != 0) {
+        log_error("supervisor",
+                  "%s has errors now, so its former settings are tried again; `holdfastd --check` "
+                  "lists the errors",
+                  l->path);
+        return;
+    }
+    free(fresh.log);
+    free(fresh.log_format);
+    fresh.log = xstrdup(l->config->log);
+    fresh.log_format = xstrdup(l->config->log_format);
+    web_user_find(&fresh);
+    config_release(l->config);
+    *l->config = fresh;
+}
+
 static int run(void *data)
 {
+    const struct launch *l = data;
+
     /* Give large answers and snapshots mappings of their own, which go back to the system when they
      * are freed. By default malloc() takes ever larger blocks from its heap, and cannot give them
      * back when something else was allocated behind them. */
@@ -98,7 +128,7 @@ static int run(void *data)
     mallopt(M_ARENA_MAX, 1);
     self_open_up_to(LIMITS_OPEN_FILES);
     take_threads();
-    return daemon_run(data);
+    return daemon_run(l->config);
 }
 
 static void on_early_hangup(int signum)
@@ -121,7 +151,7 @@ static bool library_fits(void)
 
 /* Run the node until it is told to stop. `log_format` is that of the arguments, or NULL. Returns
  * the exit status. */
-static int serve(struct config *config, bool foreground, const char *log_format)
+static int serve(const char *path, struct config *config, bool foreground, const char *log_format)
 {
     enum log_format format = LOG_FORMAT_TEXT;
 
@@ -147,7 +177,8 @@ static int serve(struct config *config, bool foreground, const char *log_format)
     signal(SIGXFSZ, SIG_IGN);        /* A write beyond the file size limit fails instead. */
     signal(SIGHUP, on_early_hangup); /* Until the daemon has its loop: node/hangup.h. */
     bool supervised = foreground || notify_is_supervised();
-    int status = supervised ? run(config) : supervise(run, config);
+    struct launch launch = {path, config};
+    int status = supervised ? run(&launch) : supervise(run, reload_config, &launch);
     if (!supervised)
         farewell(config);
     return status;
@@ -312,7 +343,7 @@ int main(int argc, char **argv)
     }
     int status = check     ? check_file(path, &config)
                  : salvage ? salvage_node(&config, request)
-                           : serve(&config, foreground, log_format);
+                           : serve(path, &config, foreground, log_format);
     config_release(&config);
     return status;
 }

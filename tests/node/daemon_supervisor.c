@@ -97,7 +97,7 @@ static struct supervised begin_without_processes(int (*act)(unsigned life), unsi
         dup2(log[1], STDERR_FILENO);
         close(log[1]);
         forks_that_fail = failures;
-        _exit(supervise(worker, &s));
+        _exit(supervise(worker, NULL, &s));
     }
     close(fds[1]);
     close(log[1]);
