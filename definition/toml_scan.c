@@ -6,9 +6,42 @@
 
 static const char quote_remedy[] = "put a text in quotes, as in \"30s\"";
 
+/* Characters that word processors and web pages put in place of those of TOML. */
+static const struct look_alike {
+    uint32_t first, last;
+    const char *name, *remedy;
+} look_alikes[] = {
+    {0x00A0, 0x00A0, "a no-break space", "replace it by a plain space"},
+    {0x202F, 0x202F, "a no-break space", "replace it by a plain space"},
+    {0x2000, 0x200A, "a typographic space", "replace it by a plain space"},
+    {0x3000, 0x3000, "a typographic space", "replace it by a plain space"},
+    {0x200B, 0x200F, "an invisible character", "type the line again"},
+    {0xFEFF, 0xFEFF, "a byte order mark", "type the line again"},
+    {0x2010, 0x2015, "a typographic dash", "replace it by -"},
+    {0x2212, 0x2212, "a typographic dash", "replace it by -"},
+    {0x2018, 0x201F, "a curly quote", "use straight quotes, as in \"text\""},
+};
+
+/* If the reader has stopped at a look-alike, make that the cause of the error. */
+static void blame_look_alike(struct toml_scanner *s)
+{
+    uint32_t code = 0;
+
+    utf8_decode(s->at, strnlen(s->at, 4), &code);
+    for (size_t i = 0; i < sizeof look_alikes / sizeof look_alikes[0]; i++) {
+        const struct look_alike *l = &look_alikes[i];
+
+        if (code < l->first || code > l->last)
+            continue;
+        s->error->cause = arena_printf(s->arena, "the line has %s (U+%04X)", l->name, code);
+        s->error->remedy = l->remedy;
+    }
+}
+
 bool toml_refuse(struct toml_scanner *s, const char *cause, const char *remedy)
 {
     *s->error = (struct toml_error){.line = s->line, .cause = cause, .remedy = remedy};
+    blame_look_alike(s);
     return false;
 }
 
@@ -16,10 +49,10 @@ bool toml_refuse(struct toml_scanner *s, const char *cause, const char *remedy)
 bool toml_scanner_init(struct toml_scanner *s, const char *text, size_t len, struct arena *a,
                        struct toml_error *error)
 {
-    char *copy = arena_alloc(a, len + 1);
+    char *start = arena_alloc(a, len + 1), *copy = start;
     size_t at = len >= 3 && memcmp(text, "\xEF\xBB\xBF", 3) == 0 ? 3 : 0;
 
-    *s = (struct toml_scanner){.at = copy, .line = 1, .arena = a, .error = error};
+    *s = (struct toml_scanner){.at = "", .line = 1, .arena = a, .error = error};
     for (size_t size; at < len; at += size) {
         uint32_t code = 0;
 
@@ -35,6 +68,7 @@ bool toml_scanner_init(struct toml_scanner *s, const char *text, size_t len, str
         memcpy(copy, text + at, size);
         copy += size;
     }
+    s->at = start;
     s->line = 1;
     return true;
 }
@@ -132,7 +166,7 @@ static bool scan_until(struct toml_scanner *s, const char *end, struct bytes *te
         if (*s->at == '\0' || (*s->at == '\n' && !multiline)) {
             s->line = first_line;
             return toml_refuse(s, "a text in quotes does not end",
-                               arena_printf(s->arena, "close it with %s", end));
+                               arena_printf(s->arena, "close it with %s, a straight quote", end));
         }
         if (end[0] == '"' && toml_take(s, "\\")) {
             if (!scan_escape(s, multiline, text))

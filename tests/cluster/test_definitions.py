@@ -314,6 +314,9 @@ GOOD = '[cluster]\nDescription = "x"\n[group.good.resource.fine]\ntype = "dummy"
 
 @pytest.mark.parametrize("wrong, words", [
     ("RestartDelay = 30s", "put a text in quotes"),
+    ("RestartDelay\u00a0= 1", "a no-break space (U+00A0)"),
+    ("RestartDelay = 1\u200b", "an invisible character"),
+    ("Description = \u201cshop\u201d", "a curly quote"),
     ("RestartDelai = 1", "did you mean `RestartDelay`?"),
     ('State = "online"', "`State` is written `state`"),
     ('[group.a]\nresource.r.Type = "dummy"', "write `type` without capitals"),
