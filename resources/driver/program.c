@@ -13,6 +13,7 @@
 
 #include "base/clock.h"
 #include "base/pidfd.h"
+#include "base/script_flaw.h"
 #include "resources/driver/driver.h"
 #include "resources/driver/secrets.h"
 #include "resources/run/exec.h"
@@ -154,6 +155,8 @@ void program_run(const struct program *p, struct program_result *ret)
             ret->status = WEXITSTATUS(status);
         ret->signal = WIFSIGNALED(status) ? WTERMSIG(status) : 0;
         read_tail(log_from, ret->tail);
+        if (ret->status != 0 && !ret->timed_out)
+            ret->flaw = script_flaw(p->argv[0]);
     }
     close(report[0]);
 }
@@ -177,6 +180,8 @@ const char *program_last_line(const struct program_result *r, const char *prefix
 
 const char *program_describe(const struct program_result *r, struct arena *a)
 {
+    if (r->flaw != NULL)
+        return arena_printf(a, "has failed: the file %s", r->flaw);
     if (r->error != 0)
         return arena_printf(a, "cannot be run: %s", strerror(r->error));
     if (r->overtaken)

@@ -33,6 +33,8 @@ struct program_result {
     bool overtaken; /* With `timed_out`: it was killed earlier, for `within_budget`. */
     int status;     /* The program's exit status; -1 if it has none. */
     int signal;     /* The signal that ended it, or 0. */
+    /* After a failure: what script_flaw() has found, or NULL. */
+    const char *flaw;
     /* The end of what was added to the resource's log while it ran. */
     char tail[PROGRAM_TAIL_BYTES];
 };

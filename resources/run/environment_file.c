@@ -8,14 +8,12 @@
 #include <unistd.h>
 
 #include "base/memory.h"
-
-#define BLANKS " \t\r"
-#define NAME_CHARS "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz_0123456789"
+#include "resources/run/environment_text.h"
 
 enum { FILE_BYTES_MAX = 1 << 20 };
 
-/* Get the file as a text, to free; NULL with errno. */
-static char *read_all(const char *path)
+/* Get the bytes of the file, to free; NULL with errno. */
+static char *read_all(const char *path, size_t *ret_len)
 {
     int fd = open(path, O_RDONLY | O_CLOEXEC | O_NOCTTY), error;
     size_t len = 0;
@@ -30,7 +28,7 @@ static char *read_all(const char *path)
     error = n < 0 ? errno : EFBIG;
     close(fd);
     if (n == 0) {
-        text[len] = '\0';
+        *ret_len = len;
         return text;
     }
     free(text);
@@ -38,66 +36,40 @@ static char *read_all(const char *path)
     return NULL;
 }
 
-/* Take quotes and backslashes out of the value at `value`, in place. Returns the next line. */
-static char *unquote(char *value)
+struct loading {
+    const char *path;
+    char *problem;
+    size_t size;
+};
+
+static void on_variable(const char *name, const char *value, void *data)
 {
-    char *from = value + strspn(value, BLANKS), *to = value, *end = value;
-    char quote = '\0';
-
-    for (; *from != '\0' && (*from != '\n' || quote != '\0'); from++) {
-        bool escapes = *from == '\\' && from[1] != '\0' && quote != '\'' &&
-                       (quote == '\0' || strchr("\"\\$`\n", from[1]) != NULL);
-
-        if (escapes) {
-            if (*++from != '\n')
-                *to++ = *from;
-        } else if (*from == quote) {
-            quote = '\0';
-        } else if (quote == '\0' && (*from == '"' || *from == '\'')) {
-            quote = *from;
-        } else {
-            *to++ = *from;
-            if (quote == '\0' && strchr(BLANKS, *from) != NULL)
-                continue; /* Blanks at the end do not count. */
-        }
-        end = to;
-    }
-    from += *from == '\n';
-    *end = '\0';
-    return from;
+    (void)data;
+    setenv(name, value, strncmp(name, "HOLDFAST_", 9) != 0);
 }
 
-/* Returns the next line. */
-static char *load_line(char *line, const char *path)
+static void on_problem(unsigned line, const char *text, bool is_error, void *data)
 {
-    char *name = line + strspn(line, BLANKS), *equals, *next;
+    const struct loading *l = data;
+
+    if (is_error || l->problem[0] == '\0')
+        snprintf(l->problem, l->size, "environment file %.150s, line %u: %s", l->path, line, text);
+}
+
+bool environment_file_load(const char *path, char *problem, size_t size)
+{
+    struct loading loading = {path, problem, size};
+    const struct environment_listener listener = {on_variable, on_problem, &loading};
     size_t len;
+    char *text = read_all(path, &len);
+    int error = text == NULL ? errno : EINVAL;
 
-    if (strncmp(name, "export ", 7) == 0)
-        name += 7 + strspn(name + 7, BLANKS);
-    len = *name >= '0' && *name <= '9' ? 0 : strspn(name, NAME_CHARS);
-    equals = name + len + strspn(name + len, BLANKS);
-    if (len == 0 || *equals != '=') {
-        /* The line is not shown: it may hold a secret. */
-        if (strchr("#;\n", *name) == NULL)
-            dprintf(2, "holdfast: %s: a line that is not NAME=VALUE is skipped\n", path);
-        next = strchrnul(name, '\n');
-        return next + (*next == '\n');
-    }
-    name[len] = '\0';
-    next = unquote(equals + 1);
-    setenv(name, equals + 1, strncmp(name, "HOLDFAST_", 9) != 0);
-    return next;
-}
-
-bool environment_file_load(const char *path)
-{
-    char *text = read_all(path);
-
+    problem[0] = '\0';
     if (text == NULL)
-        return false;
-    for (char *line = text; *line != '\0';)
-        line = load_line(line, path);
+        snprintf(problem, size, "the environment file %.200s cannot be read: %s", path,
+                 strerror(error));
+    bool loaded = text != NULL && environment_text_parse(text, len, &listener);
     free(text);
-    return true;
+    errno = error;
+    return loaded;
 }

@@ -4,14 +4,14 @@
 #define HOLDFAST_RESOURCES_ENVIRONMENT_FILE_H
 
 #include <stdbool.h>
+#include <stddef.h>
 
 /* Set the variables of the file at `path`, but for those of Holdfast (HOLDFAST_...) that are set.
+ * environment_text.h has the syntax.
  *
- * Each line is NAME=VALUE, perhaps after "export". Quotes and backslashes are as in the shell,
- * blanks within a value need none, and nothing is expanded. Empty lines and those that begin with #
- * or ; are skipped; so is any other line, with a warning on standard error.
- *
- * Returns false with errno if the file cannot be read; EFBIG if it has more than 1 MiB. */
-bool environment_file_load(const char *path);
+ * Returns false with errno if the file cannot be read; EFBIG if it has more than 1 MiB, EINVAL if
+ * it has an error. `problem` gets the message for that, or else for the first ambiguous line, or
+ * else "". */
+bool environment_file_load(const char *path, char *problem, size_t size);
 
 #endif

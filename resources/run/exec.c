@@ -15,6 +15,7 @@
 #include <unistd.h>
 
 #include "base/clock.h"
+#include "base/script_flaw.h"
 #include "resources/control.h"
 #include "resources/run/cgroup.h"
 #include "resources/run/credentials.h"
@@ -148,18 +149,61 @@ static void child_probe(const struct exec_order *o)
         _exit(0);
 }
 
-/* STOP runs without a file that cannot be read: it may be all that can undo the service. */
+static void child_warn(const struct exec_order *o, const char *text)
+{
+    struct guardian_message m = {.news = GUARDIAN_WARNS};
+
+    snprintf(m.text, sizeof m.text, "%s", text);
+    dprintf(2, "holdfast: %s\n", text);
+    send(o->link, &m, sizeof m, MSG_DONTWAIT | MSG_NOSIGNAL);
+}
+
+/* Only the start fails for a bad file. A file that is edited later must neither fail the check of a
+ * healthy service, nor prevent STOP, which may be all that can undo the service. */
 static void child_load_files(const struct exec_order *o)
 {
     const char *const *files = o->plan->environment_files;
 
     for (unsigned i = 0; files != NULL && files[i] != NULL; i++) {
+        struct guardian_message m = {.news = GUARDIAN_NOT_STARTED, .value = STAGE_ENVIRONMENT};
         bool optional = files[i][0] == '-';
+        bool loaded = environment_file_load(files[i] + optional, m.text, sizeof m.text);
 
-        if (!environment_file_load(files[i] + optional) && !(optional && errno == ENOENT) &&
-            o->command != GUARDIAN_STOP)
-            child_fail(o, STAGE_ENVIRONMENT, i);
+        m.detail = errno;
+        if (!loaded && optional && m.detail == ENOENT)
+            continue;
+        if (!loaded && o->command == GUARDIAN_MAIN)
+            child_report(o, &m);
+        if (m.text[0] != '\0' && (!loaded || o->command == GUARDIAN_MAIN))
+            child_warn(o, m.text);
     }
+}
+
+/* Warn if `command` begins with the path of a script that cannot work. */
+static void child_check_script(const struct exec_order *o, const char *command)
+{
+    char path[200], text[GUARDIAN_TEXT_BYTES];
+
+    command += strspn(command, " \t\n");
+    if (strncmp(command, "exec ", strlen("exec ")) == 0)
+        command += strlen("exec ");
+    bool is_quoted = command[0] == '"' || command[0] == '\'';
+    command += is_quoted;
+    snprintf(path, sizeof path, "%.*s", (int)strcspn(command, is_quoted ? "\"'" : " \t\n;&|<>"),
+             command);
+    const char *flaw = script_flaw(path);
+    if (flaw == NULL)
+        return;
+    snprintf(text, sizeof text, "%s %s", path, flaw);
+    child_warn(o, text);
+}
+
+/* The start checks the scripts of all commands: the stop is too late to learn of StopCommand's. */
+static void child_check_scripts(const struct exec_order *o)
+{
+    for (unsigned i = 0; o->command == GUARDIAN_MAIN && i < GUARDIAN_COMMAND_COUNT; i++)
+        if (o->plan->commands[i] != NULL)
+            child_check_script(o, o->plan->commands[i]);
 }
 
 /* Only the main process reads the secrets, so all commands of a life find the same ones. A file
@@ -258,6 +302,7 @@ _Noreturn void exec_command(const struct exec_order *o)
     child_drop_ambient();
     if (plan->driver != NULL)
         child_run_driver(o);
+    child_check_scripts(o);
     execl("/bin/sh", "sh", "-c", plan->commands[o->command], (char *)NULL);
     child_fail(o, STAGE_SHELL, 0);
 }

@@ -11,7 +11,7 @@ struct exec_order {
     const struct guardian_control *control; /* For CONTROL; otherwise NULL. */
     int log;            /* Becomes standard output and standard error. */
     int report;         /* Pipe that gets the message of a failure; -1: write it to the log. */
-    int link;           /* Gets the remark of a probe that fails. */
+    int link;           /* Gets warnings, and the remark of a probe that fails. */
     const char *cgroup; /* NULL: none. */
     const struct cgroup_limits *limits;
     const char *notify_socket; /* NULL: none. */

@@ -10,6 +10,7 @@
 #include "base/bytes.h"
 #include "base/error.h"
 #include "base/memory.h"
+#include "base/script_flaw.h"
 #include "base/secret.h"
 #include "resources/run/errand.h"
 #include "resources/run/fence_files.h"
@@ -20,6 +21,7 @@ struct fence_agent {
     uv_loop_t *loop;
     struct fence_files *files; /* Set while the files of secrets are read; then `errand` is. */
     struct errand *errand;
+    const char *flaw; /* What script_flaw() has found, or NULL. */
     struct bytes input;
     char *secrets[FENCE_PARAMETERS_MAX];
     unsigned secret_count;
@@ -109,7 +111,11 @@ static void on_done(int end, void *data)
     struct fence_agent *f = data;
     char text[FENCE_TEXT_MAX];
 
-    if (f->done != NULL && f->is_whole) {
+    /* A shell exits with 2 for a syntax error, which must not pass for "the power is off". */
+    if (f->done != NULL && f->flaw != NULL && end != 0) {
+        snprintf(text, sizeof text, "the agent %s", f->flaw);
+        f->done(FENCE_FAILED, text, f->data);
+    } else if (f->done != NULL && f->is_whole) {
         bytes_append(&f->whole, "", 1);
         f->done(outcome_of(f, end), (const char *)f->whole.data, f->data);
     } else if (f->done != NULL) {
@@ -215,6 +221,7 @@ static uint32_t run(struct fence_agent *f, const struct fence_call *call)
         return code;
     }
     char *path = path_of(call->agent);
+    f->flaw = script_flaw(path);
     int rc = spawn(f, path, call->timeout_ms);
     free(path);
     if (rc == 0)

@@ -153,6 +153,8 @@ struct guardian_events {
     void (*controlled)(int status, void *data);
     /* Why a probe has failed, or which limit the service has hit; ran() or exited() follows. */
     void (*remark)(const char *text, void *data);
+    /* A file of the service is ambiguous or flawed; the command is run all the same. */
+    void (*warned)(const char *text, void *data);
     void (*notified)(const struct guardian_notice *notice, void *data);
     /* WATCHDOG=1 is overdue. Repeated every `watchdog_ms`; the guardian does nothing else. */
     void (*stalled)(void *data);

@@ -48,6 +48,7 @@ enum guardian_news {
     GUARDIAN_WATCHES,      /* value: the watch of inotify(7) on its log */
     GUARDIAN_CONTROLLED,   /* value: status, detail: the low half of the request's number */
     GUARDIAN_BEHIND_SHELL, /* value: status */
+    GUARDIAN_WARNS,        /* text */
 };
 
 /* The step at which the start of the service failed. */
@@ -58,7 +59,7 @@ enum guardian_stage {
     STAGE_GROUP,
     STAGE_SHELL,
     STAGE_LOG,
-    STAGE_ENVIRONMENT, /* item: position of the file */
+    STAGE_ENVIRONMENT, /* text */
     STAGE_RLIMIT,      /* item: position of the limit */
     STAGE_CGROUP,      /* item: enum cgroup_limit */
     STAGE_SECRETS,     /* text */

@@ -28,6 +28,8 @@ static void hear_about_service(struct guardian *g, const struct guardian_message
         events->exceeded(m->text, g->data);
     else if (m->news == GUARDIAN_REMARK && events->remark != NULL)
         events->remark(m->text, g->data);
+    else if (m->news == GUARDIAN_WARNS && events->warned != NULL)
+        events->warned(m->text, g->data);
     else if (m->news == GUARDIAN_NOTIFIED && events->notified != NULL)
         events->notified(&notice, g->data);
     else if (m->news == GUARDIAN_STALLED && events->stalled != NULL)

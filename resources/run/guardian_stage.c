@@ -45,13 +45,10 @@ void guardian_describe_stage(const struct guardian_plan *plan, const struct guar
         snprintf(text, size, "the file for its output cannot be opened%s%.300s: %s",
                  plan->log_folder != NULL ? " in " : "",
                  plan->log_folder != NULL ? plan->log_folder : "", why);
-    else if (stage == STAGE_ENVIRONMENT)
-        snprintf(text, size, "the environment file %.300s cannot be read: %s",
-                 plan->environment_files[m->item], why);
     else if (stage == STAGE_RLIMIT)
         snprintf(text, size, "the limit %.100s cannot be set: %s%s", plan->rlimits[m->item].text,
                  why, m->detail == EPERM ? "; raise the hard limit of holdfastd" : "");
-    else if (stage == STAGE_SECRETS)
+    else if (stage == STAGE_ENVIRONMENT || stage == STAGE_SECRETS)
         snprintf(text, size, "%s", m->text);
     else if (stage == STAGE_CGROUP)
         describe_cgroup(m, text, size);

@@ -6,6 +6,7 @@
 #include <limits.h>
 #include <signal.h>
 #include <stdlib.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/clock.h"
@@ -119,6 +120,22 @@ Test(fence_agent, off_is_an_answer_to_questions_only)
     call_setup(&c);
     cr_assert_eq(call_run(&c, "explode", ""), FENCE_FAILED);
     cr_assert_str_eq(c.text, "no action \"explode\"");
+    call_teardown(&c);
+}
+
+Test(fence_agent, the_syntax_error_of_a_windows_script_does_not_mean_off)
+{
+    struct call c;
+
+    call_setup(&c);
+    snprintf(c.program, sizeof c.program, "%s/agent", c.dir);
+    FILE *script = fopen(c.program, "we");
+    cr_assert_not_null(script);
+    fputs("if true; then\r\nexit 0\r\nfi\r\n", script);
+    fclose(script);
+    cr_assert_eq(chmod(c.program, 0755), 0);
+    cr_expect_eq(call_run(&c, "status", ""), FENCE_FAILED);
+    cr_expect_not_null(strstr(c.text, "Windows line endings"), "%s", c.text);
     call_teardown(&c);
 }
 

@@ -95,6 +95,26 @@ Test(process_options, environment_files_are_read_like_systemds)
     world_teardown(&w);
 }
 
+Test(process_options, a_failure_names_the_flaw_of_a_file)
+{
+    struct world w;
+
+    world_setup(&w);
+    char *open_quote = write_file(&w, "open", "A=1\nB=\"x\nC=2\n");
+    char *comment = write_file(&w, "comment", "PORT=1 # first\n");
+    char *script = write_file(&w, "script", "#!/bin/sh\r\nexec sleep 1000\r\n");
+
+    cr_assert_eq(chmod(script, 0755), 0);
+    expect_failure(&w, SERVICE(&w, "exec sleep 1000", "EnvironmentFiles", open_quote),
+                   "line 2: a quote is not closed");
+    expect_failure(&w, SERVICE(&w, "exit 3", "EnvironmentFiles", comment), "line 1: the #");
+    expect_failure(&w, SERVICE(&w, script, "Environment", "A=1"), "has Windows line endings");
+    free(open_quote);
+    free(comment);
+    free(script);
+    world_teardown(&w);
+}
+
 Test(process_options, a_file_that_hangs_holds_up_nothing_else)
 {
     struct world w;

@@ -34,8 +34,14 @@ static void fail(struct handler *h, uint32_t code, const char *text)
     fail_as(h, HANDLER_FAILED, code, text);
 }
 
+static const char *with_warning(const struct handler *h, const char *text, struct arena *a)
+{
+    return h->warning[0] != '\0' ? arena_printf(a, "%s; %s", text, h->warning) : text;
+}
+
 const char *process_with_status(const struct handler *h, const char *text, struct arena *a)
 {
+    text = with_warning(h, text, a);
     return h->status[0] != '\0' ? arena_printf(a, "%s; its last status: %s", text, h->status)
                                 : text;
 }
@@ -170,8 +176,9 @@ static void answer_check(struct handler *h, int wait_status, const char *remark)
     struct arena a = {0};
 
     if (wait_status != 0)
-        text = remark[0] != '\0' ? arena_printf(&a, "its check failed: %s", remark)
-                                 : process_describe(&a, "CheckCommand ", wait_status);
+        text = remark[0] != '\0'
+                   ? arena_printf(&a, "its check failed: %s", remark)
+                   : with_warning(h, process_describe(&a, "CheckCommand ", wait_status), &a);
     h->context->events->alive(wait_status == 0, text, h->context->data);
     arena_release(&a);
 }
@@ -241,6 +248,14 @@ static void on_remark(const char *text, void *data)
     struct handler *h = data;
 
     snprintf(h->remark, sizeof h->remark, "%s", text);
+}
+
+static void on_warned(const char *text, void *data)
+{
+    struct handler *h = data;
+
+    if (h->warning[0] == '\0')
+        snprintf(h->warning, sizeof h->warning, "%s", text);
 }
 
 /* Keep PendingTimeout from running out while the time lasts that the service has asked for. */
@@ -375,6 +390,7 @@ const struct guardian_events process_guardian_events = {
     .ran = on_ran,
     .controlled = on_controlled,
     .remark = on_remark,
+    .warned = on_warned,
     .notified = on_notified,
     .stalled = on_stalled,
     .exceeded = on_exceeded,

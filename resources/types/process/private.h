@@ -30,6 +30,7 @@ struct handler {
     char remark[320];     /* Why a probe has failed, or which limit was hit; "": nothing to say. */
     char last_probe[320]; /* The remark on the last run of ReadyCommand. */
     char status[320];     /* The last STATUS of sd_notify(3). */
+    char warning[320];    /* The first warning about a file of the service; "": none. */
     bool awaits_notice;   /* READY=1 is needed, and has not come. */
     uv_timer_t extension; /* Shows progress until `extended_ms`. */
     uint64_t extended_ms; /* The service has asked for time until then, by clock_boot_ms(). */
@@ -61,7 +62,7 @@ const char *process_make_plan(struct handler *h);
 uint32_t process_stop_timeout_ms(const struct handler *h);
 void process_on_late_gone(uv_timer_t *timer);
 const char *process_describe(struct arena *a, const char *who, int wait_status);
-/* Add to `text` what the service has last said about itself. */
+/* Add to `text` the warning, and what the service has last said about itself. */
 const char *process_with_status(const struct handler *h, const char *text, struct arena *a);
 extern const struct guardian_events process_guardian_events;
 
