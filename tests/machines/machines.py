@@ -5,6 +5,9 @@ overlay of "/": what is installed here is installed there, and what is changed t
 in memory, also over a reboot. /shared is the same folder on all of them. All of it is below one
 process, whose end takes everything along; so nothing is left behind, however a test ends.
 
+As on a real machine, logind runs, so `su` opens a session, and the network has systemd's sysctl
+defaults. Unlike there, addresses and firewall rules outlast a reboot.
+
 Needs root, overlayfs and a version 2 hierarchy of cgroups; why_not() tells what is missing.
 """
 
@@ -55,6 +58,15 @@ root=$1/root
 hostname "$3"
 mount -t overlay overlay -o "lowerdir=/,upperdir=$1/changes,workdir=$1/work" "$root"
 mount -t proc proc "$root/proc"
+# Those settings of systemd's sysctl.d/50-default.conf that belong to the network namespace.
+for interface in "$root"/proc/sys/net/ipv4/conf/*; do
+    [ "${interface##*/}" != all ] || continue
+    echo 2 >"$interface/rp_filter"
+    echo 0 >"$interface/accept_source_route"
+    echo 1 >"$interface/promote_secondaries"
+done
+# A user namespace may lack these groups.
+echo 0 2147483647 2>/dev/null >"$root/proc/sys/net/ipv4/ping_group_range" || :
 for file in sys sysrq-trigger; do  # Those are of the machine below, too.
     [ -e "$root/proc/$file" ] || continue
     mount --bind "$root/proc/$file" "$root/proc/$file"
@@ -86,11 +98,11 @@ exec env -i container=holdfast PATH="$PATH" chroot . /bin/sh -c '
 # Units that a test has no use for, or that would change the kernel below all machines.
 WITHOUT = """getty.target timers.target remote-fs.target paths.target cryptsetup.target
     integritysetup.target veritysetup.target swap.target
-    systemd-logind.service systemd-udevd.service systemd-udev-trigger.service
+    systemd-udevd.service systemd-udev-trigger.service
     systemd-modules-load.service systemd-sysctl.service systemd-binfmt.service
     systemd-resolved.service systemd-networkd.service systemd-timesyncd.service
     systemd-ask-password-console.path systemd-ask-password-wall.path
-    systemd-update-utmp.service systemd-update-utmp-runlevel.service systemd-user-sessions.service
+    systemd-update-utmp.service systemd-update-utmp-runlevel.service
     systemd-remount-fs.service systemd-sysusers.service systemd-tmpfiles-setup-dev.service
     systemd-journal-flush.service systemd-pcrphase.service systemd-pcrphase-sysinit.service
     kmod-static-nodes.service modprobe@.service proc-sys-fs-binfmt_misc.automount

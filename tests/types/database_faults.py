@@ -149,7 +149,8 @@ def frozen_machine(database: Database, victim: Host) -> Iterator[None]:
 
 @contextlib.contextmanager
 def running(heading: str) -> Iterator[Database]:
-    with cluster(3, lease_ms=None, clients=1, shared_mounts=True) as (*nodes, client), \
+    with cluster(3, lease_ms=None, clients=1, shared_mounts=True,
+                 enabled=False) as (*nodes, client), \
             shared_disk([node.machine for node in nodes], megabytes=512, mkfs=None) as disk:
         for node in nodes:
             node.write("/usr/local/sbin/fence_test", FENCE_AGENT, 0o755)

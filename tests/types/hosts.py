@@ -102,10 +102,15 @@ class Host:
                    (TOP / "scripts/podman-scopes.conf").read_text())
         self.write("/etc/holdfast/holdfast.conf", config(self.machine, peers, lease_ms))
         self.write(SECRET_FILE, SECRET, 0o400)
-        self.sh("systemctl daemon-reload")
+        self.sh("systemctl enable holdfastd")  # That also reloads the units.
 
     def start(self) -> None:
         self.sh("systemctl start --no-block holdfastd")
+
+    def reboot(self) -> None:
+        """Shuts the machine down gracefully, boots it, and waits until its node is Up again."""
+        self.machine.reboot()
+        self.wait("node", self.name, "Up")
 
     # ------------------------------------------------------------ faults
 
@@ -141,9 +146,11 @@ def config(own: Machine, peers: list[Machine], lease_ms: int | None) -> str:
 
 @contextlib.contextmanager
 def cluster(count: int, lease_ms: int | None = ROOMY_LEASE_MS,
-            clients: int = 0, shared_mounts: bool = False) -> Iterator[list[Host]]:
+            clients: int = 0, shared_mounts: bool = False,
+            enabled: bool = True) -> Iterator[list[Host]]:
     """`count` nodes that are Up, then `clients` machines that are no nodes. `lease_ms` None: the
-    default profile's. `shared_mounts`: as systemd makes them on a machine that is no container."""
+    default profile's. `shared_mounts`: as systemd makes them on a machine that is no container.
+    `enabled` False: a boot does not start the node, so a test can first plug in its disks."""
     with site(count + clients) as machines:
         hosts = [Host(machine) for machine in machines]
         nodes = machines[:count]
@@ -151,6 +158,8 @@ def cluster(count: int, lease_ms: int | None = ROOMY_LEASE_MS,
         for host in hosts[:count]:
             if shared_mounts:
                 host.sh("mount --make-rshared /")
+            if not enabled:
+                host.sh("systemctl disable holdfastd")
             host.start()
 
         def are_up(host: Host) -> bool:

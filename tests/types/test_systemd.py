@@ -335,10 +335,8 @@ def test_nginx_of_the_page_moves_at_a_shutdown_and_ends_with_the_lease():
         first = owner(nodes[0])
         others = [n for n in nodes if n is not first]
         first.sh("systemctl reload nginx")
-        first.machine.reboot()
+        first.reboot()
         assert json.loads(others[0].path(f"/shared/{first.name}").read_text())["state"] == "Offline"
-        first.start()
-        first.wait("node", first.name, "Up")
 
         second = owner(first)
         assert second.pids("^nginx: master")

@@ -128,7 +128,8 @@ class Site:
 @contextlib.contextmanager
 def site(count: int) -> Iterator[Site]:
     """With the default profile's lease, and with groups that are Offline."""
-    with hosts.cluster(count, lease_ms=None) as nodes, contextlib.ExitStack() as stack:
+    with hosts.cluster(count, lease_ms=None, enabled=False) as nodes, \
+            contextlib.ExitStack() as stack:
         machines = [host.machine for host in nodes]
         made = Site(nodes, None if why_no_disks() else stack.enter_context(shared_disk(machines)))
         for host in nodes:
