@@ -96,12 +96,9 @@ const char *misgiving_of_settings(const struct cluster *c, const struct command 
 const char *misgiving_of_start(const struct resource *r, struct arena *a)
 {
     const struct type *t = type_find(r->type);
-    char lack[NAME_BYTES_MAX];
 
     if (t == NULL)
         return NULL;
     const struct value properties = properties_map(NULL, r, a);
-    if (type_check_required(t, &properties, lack, sizeof lack) != 0)
-        return arena_printf(a, "%s", lack);
-    return t->fault != NULL ? t->fault(t, &properties, a) : NULL;
+    return type_start_fault(t, &properties, a);
 }

@@ -2,6 +2,7 @@
  * resources/types/types.h that types.c does not have. */
 #include <assert.h>
 #include <inttypes.h>
+#include <limits.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -10,7 +11,7 @@
 #include "base/text.h"
 #include "resources/types/types.h"
 
-enum { SECRETS_MAX = 128 };
+enum { SECRETS_MAX = 128, QUOTED_BYTES_MAX = 100, MESSAGE_BYTES = 300 };
 
 static bool is_text(const struct value *v)
 {
@@ -278,4 +279,62 @@ const char **type_get_strings(const struct type *t, const struct value *properti
             strings[n++] = items[i].str;
     }
     return strings;
+}
+
+static const char *text_fault(const struct type_property *p, const char *text, struct arena *a)
+{
+    if (text[0] == '\0' || (p->secret && secret_path(text) != NULL))
+        return NULL;
+    const char *why = p->fault(text, a);
+    if (why == NULL)
+        return NULL;
+    if (p->secret)
+        return arena_printf(a, "property %s: %s", p->name, why);
+    size_t len = strnlen(text, QUOTED_BYTES_MAX);
+    while (len > 0 && (text[len] & 0xc0) == 0x80) /* Do not cut a character of UTF-8. */
+        len--;
+    return arena_printf(a, "property %s: \"%.*s\": %s", p->name, (int)len, text, why);
+}
+
+static const char *value_fault(const struct type *t, const struct type_property *p,
+                               const struct value *properties, struct arena *a)
+{
+    const char *fault = NULL;
+
+    if (p->kind == TYPE_SZ)
+        return text_fault(p, type_get_text(t, properties, p->name, a), a);
+    for (const char **item = type_get_strings(t, properties, p->name, a);
+         fault == NULL && *item != NULL; item++)
+        fault = text_fault(p, *item, a);
+    return fault;
+}
+
+const char *type_values_fault(const struct type *t, const struct value *properties, struct arena *a)
+{
+    const char *fault = NULL;
+
+    if (type_is_member(t->name))
+        t = type_find(t->name);
+    for (unsigned i = 0; fault == NULL && i < t->property_count; i++)
+        if (t->properties[i].fault != NULL)
+            fault = value_fault(t, &t->properties[i], properties, a);
+    return fault;
+}
+
+const char *type_start_fault(const struct type *t, const struct value *properties, struct arena *a)
+{
+    char lack[MESSAGE_BYTES];
+
+    if (type_check_required(t, properties, lack, sizeof lack) != 0)
+        return arena_printf(a, "%s", lack);
+    const char *fault = type_values_fault(t, properties, a);
+    return fault == NULL && t->fault != NULL ? t->fault(t, properties, a) : fault;
+}
+
+const char *type_path_fault(const char *text, struct arena *a)
+{
+    (void)a;
+    if (text[0] != '/')
+        return "give an absolute path, which begins with /";
+    return strlen(text) >= PATH_MAX ? "the path is too long" : NULL;
 }

@@ -28,6 +28,10 @@ struct type_property {
      * cannot start a resource with a property that it does not know, so no call may set it below
      * this level. tests/resources/levels.c has what each released level knows. */
     uint32_t level;
+    /* Get why no node can start a resource with `text` as this SZ, or as an item of this MULTI_SZ;
+     * NULL if it may do. `text` is not empty. The result is static or in `a`, and names neither the
+     * property nor the value. Pure, and built on the parser that the start uses. May be NULL. */
+    const char *(*fault)(const char *text, struct arena *a);
 };
 
 struct type {
@@ -47,7 +51,8 @@ struct type {
      * NULL: Online always means that it works. */
     const char *ready_property;
     /* Get why no machine can start a resource with these properties, which have the required ones;
-     * NULL if they may do. The text is in `a`. NULL: only a start can tell. */
+     * NULL if they may do. The text is in `a`. This is for what the `fault` of a single property
+     * cannot tell. May be NULL. */
     const char *(*fault)(const struct type *t, const struct value *properties, struct arena *a);
 
     /* Name of the program that looks after such resources (resources/driver/driver.h). NULL: the
@@ -117,6 +122,16 @@ uint32_t type_check_properties(const struct type *t, const struct value *propert
  * ERROR_CLUSTER_RESOURCE_CONFIGURATION_ERROR with a message if one is missing or empty. */
 uint32_t type_check_required(const struct type *t, const struct value *properties, char *message,
                              size_t size);
+
+/* Get the first fault that `fault` of a property finds in the map `properties`, as a sentence in
+ * `a` that quotes no secret; NULL if there is none. A member is checked as its family. */
+const char *type_values_fault(const struct type *t, const struct value *properties,
+                              struct arena *a);
+/* Get why no node can start a resource with these properties: a required one is missing, a value is
+ * wrong, or the values do not fit together. The text is in `a`; NULL: they may do. */
+const char *type_start_fault(const struct type *t, const struct value *properties, struct arena *a);
+/* For `fault` of a property that is an absolute path. */
+const char *type_path_fault(const char *text, struct arena *a);
 
 /* Return whether the type has any instruction. */
 bool type_takes_instruction(const struct type *t);
