@@ -17,6 +17,7 @@
 #include "net/msgpack.h"
 #include "resources/driver/secrets.h"
 #include "resources/run/guardian.h"
+#include "resources/run/standby_question.h"
 
 enum { WATCHED_MAX = 4, UNDO_GROWTH = 4, UNDO_ENOUGH_MS = 60000 };
 enum { RESERVE_PARTS = 10, RESERVE_MS_MAX = 1000 }; /* See driver_stop_ms(). */
@@ -29,6 +30,8 @@ static struct pollfd watched[1 + WATCHED_MAX]; /* The first is the link to the m
 static unsigned watched_count = 1;
 static uint64_t wake_ms; /* 0: none. */
 static bool serving;     /* False in clean_up(), where no monitor listens. */
+static bool in_maintenance, wakes_for_maintenance;
+static struct driver_message notices[DRIVER_TOPICS]; /* As last sent; `news` 0: none was. */
 
 /* ------------------------------------------------------------ to the monitor */
 
@@ -112,6 +115,25 @@ void driver_tell_locked(bool locked)
     tell(DRIVER_LOCKED, locked, 0, "");
 }
 
+void driver_tell_notice(unsigned topic, enum notice_level level, const char *format, ...)
+{
+    struct driver_message m = {.news = DRIVER_NOTICE, .code = level};
+    va_list arguments;
+
+    assert(topic < DRIVER_TOPICS);
+    va_start(arguments, format);
+    format_struck(m.text, sizeof m.text, format, arguments);
+    va_end(arguments);
+    if (memcmp(&m, &notices[topic], sizeof m) != 0)
+        tell(DRIVER_NOTICE, topic, level, m.text);
+    notices[topic] = m;
+}
+
+void driver_drop_notice(unsigned topic)
+{
+    driver_tell_notice(topic, NOTICE_INFO, "%s", "");
+}
+
 void driver_log(const char *format, ...)
 {
     char text[1024], when[32];
@@ -159,6 +181,23 @@ void driver_unwatch(int fd)
 void driver_wake_in(uint32_t ms)
 {
     wake_ms = clock_boot_ms() + ms;
+}
+
+bool driver_in_maintenance(void)
+{
+    return in_maintenance;
+}
+
+void driver_wake_for_maintenance(void)
+{
+    wakes_for_maintenance = true;
+}
+
+static void note_maintenance(bool on)
+{
+    if (on != in_maintenance && wakes_for_maintenance)
+        driver_wake_in(0);
+    in_maintenance = on;
 }
 
 static int ms_until_wake(void)
@@ -271,24 +310,16 @@ static const char *text_in(const struct value *order, const char *key)
     return text;
 }
 
-/* Read the order at `offset` into `d`. The first order says what the resource is. */
-static bool read_order(struct driver *d, uint64_t offset)
+/* The first order says what the resource is. */
+static bool take_order(struct driver *d, const struct value *order, bool is_first)
 {
-    struct bytes encoded = BYTES_INIT;
-    const struct value *order;
-    bool read = holds_read_order(d->holds, offset, &encoded) &&
-                msgpack_read(encoded.data, encoded.len, &d->arena, &order) == 0;
-
-    bytes_release(&encoded);
-    if (!read)
-        return false;
     d->newest = value_get(order, "properties");
     d->instruction = value_get(order, "instruction");
     d->destination = text_in(order, "destination");
     d->destination_host = text_in(order, "destination_host");
     if (!value_get_bool(order, "must_stop", &d->must_stop))
         d->must_stop = false;
-    if (offset != HOLDS_FIRST_ORDER)
+    if (!is_first)
         return true;
     d->properties = d->newest;
     d->type_name = text_in(order, "type");
@@ -306,6 +337,17 @@ static bool read_order(struct driver *d, uint64_t offset)
         d->kill_after_ms = d->budget_ms;
     d->type = d->type_name != NULL ? type_find(d->type_name) : NULL;
     return d->type != NULL && d->dir != NULL;
+}
+
+static bool read_order(struct driver *d, uint64_t offset)
+{
+    struct bytes encoded = BYTES_INIT;
+    const struct value *order;
+    bool read = holds_read_order(d->holds, offset, &encoded) &&
+                msgpack_read(encoded.data, encoded.len, &d->arena, &order) == 0;
+
+    bytes_release(&encoded);
+    return read && take_order(d, order, offset == HOLDS_FIRST_ORDER);
 }
 
 /* ------------------------------------------------------------------- serving */
@@ -375,7 +417,8 @@ static int serve(struct driver *d, const struct driver_ops *ops)
             call = (struct driver_call){0}; /* An older monitor sends fewer members. */
             if (recv(GUARDIAN_DRIVER_LINK, &call, sizeof call, 0) <= 0)
                 return 0; /* The monitor is gone, and the guardian ends everything. */
-            if (call.verb == DRIVER_WITHDRAW) /* Its stop is over. */
+            note_maintenance(call.in_maintenance != 0);
+            if (call.verb == DRIVER_WITHDRAW || call.verb == DRIVER_MAINTENANCE)
                 continue;
             answer.number = call.number;
             outcome = carry_out(d, ops, &call);
@@ -402,6 +445,22 @@ static uint32_t told(const char *name)
     return text != NULL ? (uint32_t)strtoul(text, NULL, 10) : 0;
 }
 
+bool driver_may_be_provided(const struct driver *d, const char *path)
+{
+    return standby_may_be_provided(d->question, path);
+}
+
+static int answer_standby(struct driver *d, const struct driver_ops *ops)
+{
+    d->holds = -1;
+    d->question = standby_read_question(&d->arena);
+    if (d->question == NULL || !take_order(d, d->question, true))
+        return 2;
+    if (ops->could_start != NULL && ops->could_start(d) != DRIVER_DONE)
+        puts(answer.text);
+    return 0;
+}
+
 int driver_main(int argc, char **argv, const struct driver_ops *ops)
 {
     static struct driver d = {.holds = GUARDIAN_DRIVER_HOLDS};
@@ -411,6 +470,8 @@ int driver_main(int argc, char **argv, const struct driver_ops *ops)
     /* holdfastd asks whether the dynamic loader gets this far: node/installed.c. */
     if (argc == 2 && strcmp(argv[1], "probe") == 0)
         _exit(0);
+    if (argc == 2 && strcmp(argv[1], "could-start") == 0)
+        return answer_standby(&d, ops);
     if (!serves && !controls && (argc < 2 || strcmp(argv[1], "clean-up") != 0)) {
         if (ops->command != NULL && argc >= 2)
             return ops->command(argc, argv);

@@ -16,6 +16,9 @@
  * quarters of it, so that clean_up() has time, too. A stop that keeps to driver_stop_ms() may have
  * all of it: holds_note_timely_stop().
  *
+ * In maintenance a failure stops nothing, so find(), check() and wake() must only report one. A new
+ * driver then gets find() every few seconds, until that succeeds.
+ *
  * A driver runs as the monitor's user and sees all processes of the machine. Its output goes to the
  * resource's log. One thread, unless the driver makes more for itself. */
 #ifndef HOLDFAST_RESOURCES_DRIVER_H
@@ -45,6 +48,7 @@ struct driver {
     /* In offline(): the node that the group moves to, and its host; NULL if it does not move. */
     const char *destination, *destination_host;
     const struct value *state_paths; /* Texts, as in struct handler_context; NULL: none. */
+    const struct value *question;    /* In could_start(); use driver_may_be_provided(). */
     int holds;          /* The file of holds. */
     struct arena arena; /* Lives as long as the process. */
     struct arena call;  /* Emptied after each call. */
@@ -55,7 +59,8 @@ struct driver {
 struct driver_ops {
     /* Bring the resource online. If it runs already, take it over or fail: never double it. */
     enum driver_outcome (*online)(struct driver *d);
-    /* Go on looking after a resource that a former driver has brought online. Starts nothing. */
+    /* Go on looking after a resource that a former driver has brought online. Starts nothing. Takes
+     * over and holds what an administrator has restarted or mounted again in maintenance. */
     enum driver_outcome (*find)(struct driver *d);
     /* Stop in good order, and drop the holds. The resource may be in any state. */
     enum driver_outcome (*offline)(struct driver *d);
@@ -73,6 +78,11 @@ struct driver_ops {
      * It is killed after `time_ms`, and when the resource stops. It must neither take nor drop
      * holds: use program_become(), not program_run(). Only for types with a `control_property`. */
     int (*control)(struct driver *d, uint32_t function, uint32_t time_ms);
+    /* Check whether the resource could start on this node, in a process of its own, while it may
+     * run on another node. Returns DRIVER_DONE also if only a start can tell. Changes and locks
+     * nothing, and is killed after DRIVER_PATIENCE_MS. There are no holds, and no secret
+     * properties. May be NULL. */
+    enum driver_outcome (*could_start)(struct driver *d);
     /* Serve a command line other than the monitor's; returns the exit status. May be NULL. */
     int (*command)(int argc, char **argv);
 };
@@ -103,6 +113,13 @@ void driver_tell_pid(pid_t pid); /* The process to show to people; 0: none. */
 /* Report that something within the resource has failed, or is well again. */
 void driver_tell_embedded(bool failed, const char *text);
 void driver_tell_locked(bool locked);
+/* Show operators a fact about the running resource, such as "the guest is paused". A warning needs
+ * attention; no notice fails the resource. Each type numbers its topics, below DRIVER_TOPICS. A
+ * notice lasts until it is replaced or dropped, or the resource stops. Repeats cost nothing, but
+ * each new text is replicated. */
+void driver_tell_notice(unsigned topic, enum notice_level level, const char *format, ...)
+    __attribute__((format(printf, 3, 4)));
+void driver_drop_notice(unsigned topic);
 /* Write a line, with the time, to the resource's log. */
 void driver_log(const char *format, ...) __attribute__((format(printf, 1, 2)));
 
@@ -133,6 +150,15 @@ uint32_t driver_time_left_ms(const struct driver *d);
  * can interrupt its stop should then answer DRIVER_STAYS_ONLINE. May become true during the call.
  */
 bool driver_stop_is_withdrawn(void);
+
+/* Return whether the resource is in maintenance. wake() is called when that changes, if the driver
+ * has asked for it with driver_wake_for_maintenance(). */
+bool driver_in_maintenance(void);
+void driver_wake_for_maintenance(void);
+
+/* In could_start(): return whether another resource of the group may provide the file or device
+ * `path` before this one starts. NULL stands for something without a path, such as a link. */
+bool driver_may_be_provided(const struct driver *d, const char *path);
 
 /* Get when the TerminateBudget is used up, by clock_boot_ms(). 0: the lease has not ended, there is
  * no budget, or it is too late to keep it. */

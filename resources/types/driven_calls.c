@@ -28,7 +28,7 @@ static enum driver_verb next_verb(const struct handler *h)
 
 void driven_withdraw(struct handler *h)
 {
-    const struct driver_call word = {DRIVER_WITHDRAW, h->call.number, h->order};
+    const struct driver_call word = {DRIVER_WITHDRAW, h->call.number, h->order, false};
 
     if (h->call.verb == DRIVER_OFFLINE && h->context->withdrawn)
         send(h->link, &word, sizeof word, MSG_DONTWAIT | MSG_NOSIGNAL);
@@ -38,7 +38,7 @@ void driven_call_next(struct handler *h)
 {
     if (driven_is_over(h) || !h->ready || h->call.verb != 0 || next_verb(h) == 0)
         return;
-    h->call = (struct driver_call){next_verb(h), h->call.number + 1, h->order};
+    h->call = (struct driver_call){next_verb(h), h->call.number + 1, h->order, h->context->unwatched};
     h->text[0] = '\0';
     h->heard = 0;
     /* If the call is lost, the driver is silent, and is replaced. */

@@ -8,6 +8,9 @@
  *    instruction: a number or a text, if one was given, destination, destination_host,
  *    state_paths, kill_after_ms, must_stop, run, last_run}
  *
+ * The daemon starts `PROGRAM could-start` with such an order on standard input (node/standby.h). It
+ * has `mounts` and `has_maker` besides. The driver prints what this node lacks, or nothing.
+ *
  * The first order is that to come online. After an upgrade a monitor is older than the drivers
  * that it starts: numbers stay, members are only added at the end, and each side ignores what it
  * does not know. */
@@ -24,12 +27,14 @@ enum driver_verb {
     DRIVER_IS_ALIVE,
     /* No call, and never answered: it follows a DRIVER_OFFLINE; see driver_stop_is_withdrawn(). */
     DRIVER_WITHDRAW,
+    DRIVER_MAINTENANCE, /* No call, and never answered: `in_maintenance` has changed. */
 };
 
 struct driver_call {
     uint32_t verb;
     uint32_t number; /* Repeated in all messages about this call. */
     uint64_t order;  /* Offset of the newest order. */
+    uint64_t in_maintenance;
 };
 
 enum driver_outcome {
@@ -49,9 +54,12 @@ enum driver_news {
     DRIVER_PID,       /* value */
     DRIVER_EMBEDDED,  /* value: 1 failed, 0 well again; text */
     DRIVER_LOCKED,    /* value */
+    DRIVER_NOTICE,    /* value: topic; code: enum notice_level; text, or "" to drop the notice */
 };
 
-enum { DRIVER_TEXT_BYTES = 496 };
+enum notice_level { NOTICE_INFO, NOTICE_WARNING };
+
+enum { DRIVER_TEXT_BYTES = 496, DRIVER_TOPICS = 4 };
 
 struct driver_message {
     uint32_t news;
