@@ -89,8 +89,15 @@ enum report_event {
     REPORT_STAYS_ONLINE, /* The resource could not be stopped, and works on. */
     REPORT_ENDED,        /* The resource has stopped by itself; nothing of it runs any more. */
     REPORT_OBSTACLE,     /* The end of the resource waits for `text`; NULL: no longer. */
+    /* Since EARLY_RETRY_LEVEL. What the resource lacked on the reporting node is there now. Any
+     * node may say so, once for each such change; `operation` is ignored. */
+    REPORT_STARTABLE,
     REPORT_EVENT_END
 };
+
+/* At this level or higher, a failed start is retried early (rules/retry.h), and a refusal of a
+ * node expires (state/refused_nodes.h). */
+enum { EARLY_RETRY_LEVEL = 4 };
 
 enum { OUTCOMES_LEVEL = 3 }; /* Builds that know only earlier levels cannot read these reports. */
 

@@ -161,6 +161,7 @@ static void report_count(struct cluster *c, struct resource_record *r, const str
     case REPORT_OBSTACLE:
         report_outcome(c, r, report);
         break;
+    case REPORT_STARTABLE:
     case REPORT_EVENT_END:
         break;
     }
