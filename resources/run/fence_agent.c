@@ -9,6 +9,7 @@
 
 #include "base/bytes.h"
 #include "base/error.h"
+#include "base/escapes.h"
 #include "base/memory.h"
 #include "base/script_flaw.h"
 #include "base/secret.h"
@@ -92,7 +93,7 @@ static void last_words(const struct fence_agent *f, char text[FENCE_TEXT_MAX])
     struct bytes struck = BYTES_INIT;
 
     strike_secrets(f, &struck); /* First: a secret may have characters that are replaced below. */
-    char *output = (char *)struck.data, *end = output + struck.len - 1;
+    char *output = (char *)struck.data, *end = output + escapes_strip(output, struck.len - 1);
     for (char *at = output; at < end; at++)
         if ((unsigned char)*at >= 0x7f)
             *at = '?';

@@ -2,11 +2,12 @@
 
 #include <string.h>
 
+#include "base/escapes.h"
 #include "base/text.h"
 
 void foreign_text_mend(char *text, size_t size)
 {
-    size_t len = strnlen(text, size - 1);
+    size_t len = escapes_strip(text, strnlen(text, size - 1));
     uint32_t code;
 
     text[len] = '\0';

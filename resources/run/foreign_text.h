@@ -4,7 +4,8 @@
 
 #include <stddef.h>
 
-/* Make a text fit to be stored: one line of valid UTF-8, with a NUL within `size` bytes. */
+/* Make a text fit to be stored: one line of valid UTF-8 without colour codes, with a NUL within
+ * `size` bytes. */
 void foreign_text_mend(char *text, size_t size);
 
 #endif

@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "base/error.h"
+#include "base/escapes.h"
 #include "base/text.h"
 #include "resources/run/credentials.h"
 #include "resources/run/log_name.h"
@@ -187,6 +188,7 @@ void log_text_clean(struct bytes *text)
     struct bytes clean = BYTES_INIT;
     const char *at = (const char *)text->data;
 
+    text->len = escapes_strip((char *)text->data, text->len);
     for (size_t i = 0; i < text->len;) {
         uint32_t c = 0;
         size_t n = utf8_decode(at + i, text->len - i, &c);

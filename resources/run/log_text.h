@@ -34,7 +34,7 @@ uint32_t log_text_tail(struct log_source *s, unsigned lines, struct bytes *ret, 
  * characters. */
 uint32_t log_text_after(struct log_source *s, uint64_t from, struct bytes *ret, uint64_t *ret_end);
 /* Write U+FFFD for each byte that is not part of valid UTF-8, and for each NUL: services may write
- * any bytes, but clients read a text only up to a NUL. */
+ * any bytes, but clients read a text only up to a NUL. Remove colour codes. */
 void log_text_clean(struct bytes *text);
 
 #endif
