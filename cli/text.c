@@ -63,7 +63,12 @@ const char *text_time(struct arena *a, uint64_t stamp_ms)
     if (stamp_ms > (uint64_t)INT64_MAX / 2 || localtime_r(&t, &tm) == NULL ||
         strftime(day, sizeof day, "%Y-%m-%d %H:%M:%S", &tm) == 0)
         return "-";
-    return arena_printf(a, "%s.%03u", day, (unsigned)(stamp_ms % 1000));
+    const char *text = arena_printf(a, "%s.%03u", day, (unsigned)(stamp_ms % 1000));
+    long minutes = (tm.tm_gmtoff < 0 ? -tm.tm_gmtoff : tm.tm_gmtoff) / 60;
+    if (minutes == 0) /* UTC, as in the logs. */
+        return text;
+    return arena_printf(a, "%s%c%02ld:%02ld", text, tm.tm_gmtoff < 0 ? '-' : '+', minutes / 60,
+                        minutes % 60);
 }
 
 /* ----------------------------------------------------------------- values */

@@ -7,6 +7,7 @@
 #include "base/clock.h"
 #include "base/error.h"
 #include "cli/call.h"
+#include "cli/output.h"
 #include "net/msgpack.h"
 #include "tests/cli/fake.h"
 
@@ -40,6 +41,9 @@ Test(replay, moments_are_indexes_times_or_so_long_ago, .init = in_prague)
     expect_time("2026-11-22T23:30:00.5Z", NOW_MS + 500);
     expect_time("2026-11-22T23:30:00.1239Z", NOW_MS + 123);
     expect_time("2026-07-01T12:00:00", 1782900000000);
+    expect_time("2026-11-23T05:00:00+05:30", NOW_MS);
+    expect_time("2026-11-22T18:30-0500", NOW_MS);
+    expect_time("01:30+02", NOW_MS);
     expect_time("00:10", NOW_MS - 1200000);
     expect_time("00:10:01", NOW_MS - 1199000);
     expect_time("23:29:59Z", NOW_MS - 1000);
@@ -49,6 +53,15 @@ Test(replay, moments_are_indexes_times_or_so_long_ago, .init = in_prague)
     expect_time("-10min", NOW_MS - 600000);
     expect_time("-2h", NOW_MS - 7200000);
     expect_time("-3d", NOW_MS - 3 * 86400000ull);
+}
+
+Test(replay, a_local_time_is_shown_with_its_offset, .init = in_prague)
+{
+    struct arena a = {0};
+
+    cr_expect_str_eq(text_time(&a, NOW_MS), "2026-11-23 00:30:00.000+01:00");
+    expect_time(text_time(&a, NOW_MS), NOW_MS);
+    arena_release(&a);
 }
 
 Test(replay, what_is_no_moment_is_refused, .init = in_prague)
@@ -70,6 +83,9 @@ Test(replay, what_is_no_moment_is_refused, .init = in_prague)
         "15:04:05.",
         "15:04 ",
         "15:04ZZ",
+        "15:04+1",
+        "15:04+01:",
+        "15:04+25:00",
         "2026-11-22",
         "2026-11-22T",
         "2026-11-22U15:04",

@@ -2,6 +2,7 @@
 #include <inttypes.h>
 
 #include "base/error.h"
+#include "base/iso_time.h"
 #include "base/measure.h"
 #include "base/scan.h"
 #include "web/rest/request.h"
@@ -66,6 +67,16 @@ void rest_read_page(struct rest *r)
     rest_read(r);
 }
 
+/* In a query, the plus of an offset arrives as a space unless the caller has encoded it. */
+static bool read_iso_time(struct arena *a, const char *at, uint64_t *ret_ms)
+{
+    char *text = arena_printf(a, "%s", at), *space = strchr(text + strcspn(text, ":"), ' ');
+
+    if (space != NULL)
+        *space = '+';
+    return iso_time_parse_full(text, ret_ms);
+}
+
 /* Add the option `at` to the parameters as `time_ms`. A time ago counts on the cluster's clock. */
 static bool take_moment(struct rest *r, const char *at)
 {
@@ -83,8 +94,10 @@ static bool take_moment(struct rest *r, const char *at)
             return false;
         if (value_number(time, "now_ms") > (uint64_t)before_ms)
             time_ms = value_number(time, "now_ms") - (uint64_t)before_ms;
-    } else if (!scan_u64(&end, &time_ms) || *end != '\0' || time_ms > INT64_MAX) {
-        return REST_REFUSE(r, "`at` must be milliseconds since 1970, or a time ago such as -5min");
+    } else if (!read_iso_time(r->arena, at, &time_ms) &&
+               (!scan_u64(&end, &time_ms) || *end != '\0' || time_ms > INT64_MAX)) {
+        return REST_REFUSE(r, "`at` must be milliseconds since 1970, a time with its zone such "
+                              "as 2026-01-31T15:04:05+01:00, or a time ago such as -5min");
     }
     tree_put(r->arena, &r->params, "time_ms", tree_number((int64_t)time_ms));
     return true;
