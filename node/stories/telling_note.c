@@ -76,8 +76,11 @@ static const char *objects_in_words(const unsigned counts[], struct arena *a)
     return arena_printf(a, "%s and %s", of_groups, of_resources);
 }
 
-static const char *objects_were(const unsigned counts[], const char *done, struct arena *a)
+static const char *objects_were(const unsigned counts[], const struct story_names *names,
+                                const char *done, struct arena *a)
 {
+    if (objects_in(counts) == 1)
+        return arena_printf(a, "%s was %s", names->items[0], done);
     return arena_printf(a, "%s were %s", objects_in_words(counts, a), done);
 }
 
@@ -94,18 +97,16 @@ struct telling telling_of_settings(const struct story *s, struct arena *a)
 {
     const struct sitting *sitting = s->sitting;
     unsigned created = objects_in(sitting->created), deleted = objects_in(sitting->deleted);
-    struct telling t = {"settings", SIGN_OK, NULL, ""};
+    struct telling t = {"settings", deleted > 0 ? SIGN_OFF : SIGN_OK, NULL, ""};
+    const char *creations = objects_were(sitting->created, &sitting->created_names, "created", a);
+    const char *deletions = objects_were(sitting->deleted, &sitting->deleted_names, "deleted", a);
 
     if (created + deleted == 0)
         t.title = arena_printf(a, "Settings of %s were changed", telling_names(&s->names, a));
-    else if (created == 1)
-        t.title = arena_printf(a, "%s was created", sitting->created_names.items[0]);
-    else if (created > 1)
-        t.title = objects_were(sitting->created, "created", a);
-    else if (deleted == 1)
-        t.title = arena_printf(a, "%s was deleted", sitting->deleted_names.items[0]);
+    else if (created > 0 && deleted > 0)
+        t.title = arena_printf(a, "%s, and %s", deletions, creations);
     else
-        t.title = objects_were(sitting->deleted, "deleted", a);
+        t.title = created > 0 ? creations : deletions;
     if (created > 1)
         telling_add(&t, a, arena_printf(a, "New: %s", telling_names(&sitting->created_names, a)));
     if (deleted > (created == 0))
