@@ -134,7 +134,7 @@ DEFINITION := $(call objects,$(call sources,definition))
 CLI       := $(call objects,$(call sources,cli)) $(DEFINITION)
 CLUSAPI   := $(call objects,$(call sources,clusapi))
 # A main.c in a folder of web/ is a program of its own.
-WEB       := $(call objects,$(filter-out %/main.c,$(call sources,web))) $(BUILD)/web/page.o
+WEB       := $(call objects,$(filter-out %/main.c web/login/recheck.c,$(call sources,web))) $(BUILD)/web/page.o
 # What properties there are and what they mean, as plain data: for the command.
 PROPERTIES := $(call objects,groupmgr/state/common_table.c groupmgr/state/common_meaning.c \
     groupmgr/state/claim.c groupmgr/state/expression.c $(TYPES_DATA))
@@ -179,7 +179,7 @@ $(OUT)/holdfast-web: $(BUILD)/web/main.o $(WEB) $(CALLS) $(DEFINITION) $(PROPERT
 	$(call link,$(LIBS_WEB))
 # AddressSanitizer wraps crypt_r(), and finds the real one only if it is there before PAM loads it.
 LIBS_LOGIN = $(LIB_pam) $(if $(findstring -fsanitize,$(OWN_LDFLAGS) $(LDFLAGS)),-Xlinker --no-as-needed -lcrypt)
-$(OUT)/holdfast-web-login: $(call objects,$(addprefix web/login/,main.c account.c) base/digest.c base/memory.c)
+$(OUT)/holdfast-web-login: $(call objects,$(addprefix web/login/,main.c account.c recheck.c) base/digest.c base/memory.c)
 	$(call link,$(LIBS_LOGIN))
 # The files of the page, as a table in C. The folder itself is listed, so that a removal counts.
 $(BUILD)/web/page.o: scripts/embed web/assets.h $(shell find web/page 2>/dev/null) $(BUILD)/flags

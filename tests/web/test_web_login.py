@@ -188,6 +188,25 @@ def test_a_session_ends_for_good_with_its_account(web, accounts, how):
     assert role(web, me) == 401
 
 
+@pytest.mark.parametrize("include",
+                         ["@include ", "account include ", "account substack /etc/pam.d/"])
+def test_a_session_clears_no_lockout_and_keeps_the_other_rules(cluster, tmp_path, include):
+    site, faillock = Accounts(tmp_path), f"pam_faillock.so dir={tmp_path} deny=1 nodelay"
+    (tmp_path / "pam.d/holdfast").write_text(
+        f"auth requisite {faillock} preauth\nauth sufficient pam_unix.so nodelay\n"
+        f"auth [default=die] {faillock} authfail\n# Rules to include\n{include}common-account\n")
+    (tmp_path / "pam.d/common-account").write_text(
+        f"account required {faillock}\naccount required pam_succeed_if.so user ingroup staff\n")
+    site.add("lou", "holdfast-admin", "staff")
+    with web_with(site, cluster) as web:
+        me = cookie(log_in(web, "lou"))
+        assert log_in(web, "lou", "typo").status == 401
+        assert role(web, me) == "full"
+        assert log_in(web, "lou").status == 401
+        site.change("lou", groups=["holdfast-admin"])
+        assert role(web, me) == 401
+
+
 def test_an_unprivileged_server_asks_the_helper_through_its_socket(accounts):
     accounts.add("una", "holdfast-operator")
     with WebCluster(1) as cluster:

@@ -15,6 +15,7 @@
 
 #include "base/digest.h"
 #include "web/login/account.h"
+#include "web/login/recheck.h"
 
 static const char SERVICE[] = "holdfast";
 static const char *const role_groups[] = {[ROLE_READ] = "holdfast-reader",
@@ -50,7 +51,8 @@ static const char *ask_pam(struct helper_question *q)
     const struct pam_conv conversation = {converse, q};
     const void *user = NULL;
     pam_handle_t *pam;
-    int rc = pam_start(SERVICE, q->name, &conversation, &pam);
+    int rc = q->has_password ? pam_start(SERVICE, q->name, &conversation, &pam)
+                             : recheck_start(SERVICE, q->name, &conversation, &pam);
 
     if (rc != PAM_SUCCESS)
         return "PAM cannot be started: look at /etc/pam.d/holdfast";
@@ -140,6 +142,11 @@ int main(void)
     }
     q.name[sizeof q.name - 1] = q.password[sizeof q.password - 1] = q.host[sizeof q.host - 1] =
         '\0';
+    if (q.has_password && access("/etc/pam.d/holdfast", F_OK) != 0 &&
+        access("/usr/lib/pam.d/holdfast", F_OK) != 0)
+        fputs("holdfast-web-login: /etc/pam.d/holdfast is missing, so the PAM service `other` "
+              "decides. Copy lib/pam.d/holdfast of the installation there\n",
+              stderr);
     const char *why = judge(&q, &answer.account);
     explicit_bzero(q.password, sizeof q.password);
     if (why != NULL)
