@@ -176,3 +176,14 @@ tests:
         exp_samples:
           - {value: 1, labels: '{alertname="HoldfastAlertsFail",job="holdfast",instance="a",severity="warning"}'}
       - {eval_time: 40m, expr: *firing}
+
+  - name: the action for a node with an odd name can be pasted into a shell
+    interval: 1m
+    input_series:
+      - {series: 'holdfast_node_up{job="holdfast",instance="a",node="-rack 1"}', values: '0+0x9'}
+    alert_rule_test:
+      - eval_time: 8m
+        alertname: HoldfastNodeDown
+        exp_alerts:
+          - exp_labels: {job: holdfast, node: -rack 1, severity: warning}
+            exp_annotations: {summary: Node -rack 1 is down, action: "holdfast why -- '-rack 1'"}

@@ -39,7 +39,10 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: Node {{ $labels.node }} is down
-          action: holdfast why {{ $labels.node }}
+          action: >-
+            holdfast why {{ if match "^-" $labels.node }}-- {{ end }}{{
+            if match "^[\\w.,:=@/+-]+$" $labels.node }}{{ $labels.node }}{{
+            else }}'{{ reReplaceAll "'" "'\\''" $labels.node }}'{{ end }}
 
       - alert: HoldfastNoReserve
         expr: max by (job) (holdfast_node_tolerable_failures) == 0
@@ -70,7 +73,8 @@ groups:
           summary: Group {{ $labels.group }} does not run as it should
           # The action is pasted into a shell, so a name with other than plain characters is quoted.
           action: &why-group >-
-            holdfast why {{ if match "^[\\w.,:=@/+-]+$" $labels.group }}{{ $labels.group }}{{
+            holdfast why {{ if match "^-" $labels.group }}-- {{ end }}{{
+            if match "^[\\w.,:=@/+-]+$" $labels.group }}{{ $labels.group }}{{
             else }}'{{ reReplaceAll "'" "'\\''" $labels.group }}'{{ end }}
 
       # increase() guesses at the edges of its window, and gives a little more than it has seen.
