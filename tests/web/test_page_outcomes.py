@@ -121,9 +121,17 @@ def make_groups(c, verb):
     client = Client(c)
     for group in GROUPS:
         c.cli("n2", "group", "create", group)
-        if verb == "online":  # The service is Online at once, and then dies.
+        if verb == "online":
+            # The service is Online, and dies once its dependent starts. That one never gets ready,
+            # so the call cannot be done before the death is reported.
+            gate = c.dir / f"{group}.dies"
             c.cli("n2", "resource", "create", f"{group}/{group}-r", "--type", "process",
-                  "CommandLine=sleep 0.2; exit 1", "RestartAction=0")
+                  f"CommandLine=until test -e {gate}; do sleep 0.1; done; exit 1",
+                  "RestartAction=0")
+            c.cli("n2", "resource", "create", f"{group}/{group}-s", "--type", "process",
+                  f"CommandLine=touch {gate}; exec sleep 9999", "ReadyCommand=false",
+                  "RestartAction=0")
+            client.change("resource.depend", name=f"{group}-s", on=f"{group}-r")
         else:
             c.cli("n2", "resource", "create", f"{group}/{group}-r", "--type", "script",
                   f"ScriptFilepath={script}", "StopTimeout=120s", "TerminateBudget=0")
