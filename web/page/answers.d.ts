@@ -122,6 +122,7 @@ interface WhyAnswer {
 
 interface Group {
     name: string;
+    preferred?: string[];
     description?: string;
     state?: string;
     persistent?: string;

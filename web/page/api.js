@@ -1,8 +1,9 @@
 // Requests to holdfast-web. Each of them fails with a Problem, and none lasts for ever.
-import { send } from './state.js';
+import { send, state } from './state.js';
 
 const PATIENCE_MS = 40000;
 const PEEK_MS = 8000;
+const SESSION_ELSEWHERE = 6;
 const NOT_READY = 21;
 const DAEMON_GONE = 1722;
 
@@ -13,6 +14,7 @@ export class Problem extends Error {
         /** The HTTP status; 0: no answer came. */
         this.status = details.status ?? 0;
         this.daemonGone = details.code === DAEMON_GONE;
+        this.elsewhere = details.code === SESSION_ELSEWHERE;
         this.notReady = details.code === NOT_READY;
     }
 }
@@ -60,6 +62,8 @@ export async function open(method, target, body, signal) {
     if (response.ok && !response.headers.get('Content-Type')?.includes('problem+json'))
         return response;
     const problem = new Problem(await response.json().catch(unanswered));
+    if (problem.status === 401)
+        state.elsewhere = problem.elsewhere ? problem.message : '';
     if (problem.status === 401 && target !== '/session')
         send('refused');
     throw problem;

@@ -24,17 +24,20 @@ function buttons(item) {
     const names = item.names ?? [],
         show = SHOW.get(item.object ?? '');
     const calls = (item.actions ?? []).filter(isOffered);
-    // An action that is final is never the button that catches the eye.
-    const main = item.severity === 'critical' && calls[0] && !actionOf(calls[0]).dangerous;
+    /** @type {(call: Call, look: string) => View} */
+    const offer = (call, look) =>
+        actionButton(call.label ?? actionOf(call).says(call.params), call, look);
 
     if (state.atMs !== null)
         return null;
     return [
-        calls.map((call, i) => actionButton(call.label ?? actionOf(call).says(call.params), call,
-            main && i === 0 ? 'main' : 'link')),
+        calls.filter(call => !actionOf(call).dangerous)
+        .map((call, i) => offer(call, item.severity === 'critical' && i === 0 ? 'main' : 'link')),
         item.resource && logButton(item.resource, 'link'),
         show && names.map(name => button(names.length > 1 ? `Why ${name}?` : 'Why?',
             () => show(name), 'link', { key: name })),
+        // An action that cannot be undone comes last, and does not look like the harmless ones.
+        calls.filter(call => actionOf(call).dangerous).map(call => offer(call, 'link final')),
     ];
 }
 

@@ -62,10 +62,21 @@ export const localTime = ms =>
     new Date(ms - new Date(ms).getTimezoneOffset() * 60000).toISOString().slice(0, -1);
 
 /**
- * "15:45:47", with the date unless that is today.
+ * "UTC" or "UTC+05:30": the browser's time zone at that moment.
+ * @type {(ms: number) => string}
+ */
+function zone(ms) {
+    const west = new Date(ms).getTimezoneOffset();
+    const offset = new Date(Math.abs(west) * 60000).toISOString().slice(11, 16);
+
+    return west === 0 ? 'UTC' : `UTC${west > 0 ? '-' : '+'}${offset}`;
+}
+
+/**
+ * "15:45:47 UTC+01:00", with the date unless that is today.
  * @type {(ms: number) => string}
  */
 export function timeOfDay(ms) {
     const [day, time] = localTime(ms).slice(0, 19).split('T');
-    return localTime(presentMs()).startsWith(day) ? time : `${day} ${time}`;
+    return `${localTime(presentMs()).startsWith(day) ? '' : day + ' '}${time} ${zone(ms)}`;
 }

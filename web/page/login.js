@@ -64,7 +64,7 @@ async function resume() {
         const { status, message } = problemOf(error);
 
         if (REFUSED.includes(status))
-            return showForm(status === 401 ? '' : sentence(message));
+            return showForm(sentence(status === 401 ? state.elsewhere : message));
         await sleep(RETRY_MS);
         await resume();
     }
@@ -84,7 +84,7 @@ export async function startSession() {
 
 export function sessionEnded() {
     if (state.session)
-        showForm('Your session has ended. Log in again.');
+        showForm(sentence(state.elsewhere) || 'Your session has ended. Log in again.');
 }
 
 /**

@@ -30,6 +30,13 @@ export function mark(name) {
 }
 
 /**
+ * A node that is down has the same mark as its item and the verdict. A group that does not run
+ * because of it has a worse mark of its own.
+ * @type {(node?: NodeBrief) => View}
+ */
+export const nodeMark = node => mark(node?.word === 'Down' ? 'warning' : node?.mark);
+
+/**
  * `look` is "", "main", "danger", or "link".
  * @type {(label: View, onclick: () => void, look?: string, props?: object) => View}
  */
@@ -72,11 +79,16 @@ export const sentence = text => ended(text).replace(
     /^(a|an|the|it|its|no|if|this|there|that|one|all|nothing) /,
     word => word[0].toUpperCase() + word.slice(1));
 
+/** A command between backquotes. Its quoted words may contain backquotes of their own. */
+const COMMAND = /`((?:holdfast|systemctl|journalctl)(?:\\.|'[^']*'|[^`'\\])*)`/;
+
 /**
- * Shows a text of the daemon, in which commands stand between backquotes.
+ * Shows a text of the daemon with its commands marked. Other backquotes stay, since they may be
+ * part of a name or of a service's output.
  * @type {(text?: string) => View}
  */
-export const prose = text => text?.split('`').map((part, i) => i % 2 ? h('code', {}, part) : part);
+export const prose = text =>
+    text?.split(COMMAND).map((part, i) => i % 2 ? h('code', {}, part) : part);
 
 /** @type {(name: Mark, ...content: View[]) => View} */
 export const note = (name, ...content) =>

@@ -2,7 +2,7 @@
 import { lasting } from './clock.js';
 import { h } from './dom.js';
 import { groupsView } from './groups.js';
-import { button, counted, mark, note, prose } from './parts.js';
+import { button, counted, mark, nodeMark, note, prose } from './parts.js';
 import { showNodeLoss } from './rehearsal.js';
 import { isLive, redraw, state } from './state.js';
 import { maintenanceButton, showNode } from './why_node.js';
@@ -59,7 +59,7 @@ function nodeCard(node, asTiles) {
         button(name, () => showNode(name), 'name') : name;
 
     return h('li.card.node', { 'key': name, 'data-node': name, 'data-away': isAway(node) },
-        h('div.head', {}, mark(node.mark), h('h3', {}, title), h('span.word', {}, summary(node)),
+        h('div.head', {}, nodeMark(node), h('h3', {}, title), h('span.word', {}, summary(node)),
             !node.witness && !isAway(node) &&
             maintenanceButton(name, !!node.paused, 'Drain', 'link')),
         h('div.holds', {}, groups?.length ? groupsView(groups, `on ${name}`, asTiles) :
@@ -114,7 +114,7 @@ export function legendView({ nodes }) {
         ['off', 'Offline, as wanted'],
         ['busy', 'changing'],
         ['warning', 'needs care'],
-        ['critical', 'failed or down'],
+        ['critical', 'failed or not running'],
     ];
 
     return nodes && [

@@ -5,6 +5,8 @@ export const state = {
     session: null,
     /** @type {string|null} While the login form is shown: what it has to tell, or "". */
     login: null,
+    /** The server's explanation if the session is valid only on another node; or "". */
+    elsewhere: '',
     /** @type {Role} The role of a visitor who has not logged in. */
     anybody: 'none',
     /** @type {'connecting'|'live'|'no-majority'|'no-daemon'|'no-server'} */

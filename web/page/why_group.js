@@ -100,6 +100,7 @@ function body(answer) {
         h('p', {}, stateWord(answer, state), doubtText(group), owner && ` on ${owner}`,
             !old && lasting(group.since_ms),
             group.persistent && `; wanted ${group.persistent}`, '.'),
+        group.preferred?.length && h('p', {}, `Preferred nodes: ${group.preferred.join(', ')}.`),
         !old && itemNotes(shown(),
             item => ['group-failing', 'group-late', 'maintenance-overdue']
             .includes(item.kind ?? ''),

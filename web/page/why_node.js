@@ -10,7 +10,7 @@ import {
     cutTable,
     doubtText,
     ended,
-    mark,
+    nodeMark,
     note,
     prose,
     sentence,
@@ -141,7 +141,7 @@ export function showNode(name) {
     openDialog({
         subject: `node:${name}`,
         title: answer => [
-            mark(shown().nodes?.find(node => node.name === name)?.mark),
+            nodeMark(shown().nodes?.find(node => node.name === name)),
             name,
             h('span.quiet', {}, ' ', answer?.node?.address),
         ],

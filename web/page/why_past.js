@@ -4,7 +4,7 @@ import { addressWith } from './address.js';
 import { lasting, timeOfDay } from './clock.js';
 import { openDialog } from './dialog.js';
 import { h } from './dom.js';
-import { button, mark, prose, sentence } from './parts.js';
+import { button, mark, nodeMark, prose, sentence } from './parts.js';
 import { placedGroups, shown } from './shown.js';
 import { state } from './state.js';
 import { itemNotes } from './why.js';
@@ -18,7 +18,7 @@ function stateView(overview, kind, name) {
         group.name === name : group.resources?.some(r => r.name === name));
 
     if (node)
-        return h('p', {}, mark(node.mark), node.word, lasting(node.since_ms), '.');
+        return h('p', {}, nodeMark(node), node.word, lasting(node.since_ms), '.');
     if (!placed)
         return h('p', {}, 'The overview of that moment does not list it.');
     const { group, where } = placed;
