@@ -2,6 +2,7 @@
 
 #include <errno.h>
 #include <gnutls/crypto.h>
+#include <gnutls/x509.h>
 #include <stdatomic.h>
 #include <stdlib.h>
 #include <sys/stat.h>
@@ -10,10 +11,16 @@
 #include "base/log.h"
 #include "base/memory.h"
 
+/* The time in which all certificates of a chain are valid. */
+struct validity {
+    time_t from, until;
+};
+
 /* Sessions do not say when they are done with their credentials, so older ones are kept. */
 struct loaded {
     struct loaded *older;
     gnutls_certificate_credentials_t credentials;
+    struct validity validity;
 };
 
 struct certificate {
@@ -35,6 +42,59 @@ static void log_fingerprint(gnutls_certificate_credentials_t credentials, const 
     for (size_t i = 0; i < sizeof hash; i++)
         snprintf(text + 3 * i, 4, ":%02X", hash[i]);
     log_info("web", "the certificate %s has the SHA-256 fingerprint %s", path, text + 1);
+}
+
+static struct validity validity_of(gnutls_certificate_credentials_t credentials)
+{
+    struct validity v = {0};
+    gnutls_x509_crt_t *chain;
+    unsigned count;
+
+    if (gnutls_certificate_get_x509_crt(credentials, 0, &chain, &count) < 0)
+        return v;
+    for (unsigned i = 0; i < count; i++) {
+        time_t from = gnutls_x509_crt_get_activation_time(chain[i]);
+        time_t until = gnutls_x509_crt_get_expiration_time(chain[i]);
+
+        if (from > v.from)
+            v.from = from;
+        if (i == 0 || until < v.until)
+            v.until = until;
+        gnutls_x509_crt_deinit(chain[i]);
+    }
+    gnutls_free(chain);
+    return v;
+}
+
+static bool is_valid(struct validity v)
+{
+    time_t now = time(NULL);
+
+    return v.from <= now && now <= v.until;
+}
+
+static bool expires_soon(struct validity v)
+{
+    return v.until <= time(NULL) + CERTIFICATE_WARN_S;
+}
+
+static void log_validity(struct validity v, const char *path)
+{
+    bool is_early = v.from > time(NULL);
+    const char *verb = is_early ? "is not valid before" : is_valid(v) ? "expires on" : "expired on";
+    char date[64] = "";
+    struct tm utc;
+
+    if (gmtime_r(is_early ? &v.from : &v.until, &utc) != NULL)
+        strftime(date, sizeof date, "%F %T", &utc);
+    if (is_early || expires_soon(v))
+        log_warn("web", "a certificate in %s %s %s UTC", path, verb, date);
+}
+
+static bool may_replace(const struct loaded *old, struct validity v)
+{
+    return old == NULL || !is_valid(old->validity) ||
+           (is_valid(v) && (!expires_soon(v) || v.until >= old->validity.until));
 }
 
 static bool is_readable(const char *path)
@@ -61,8 +121,15 @@ static bool load(struct certificate *c, const char *path, const char *key_path)
             gnutls_certificate_free_credentials(credentials);
         return false;
     }
+    struct validity validity = validity_of(credentials);
+    log_validity(validity, path);
+    if (!may_replace(c->newest, validity)) {
+        log_error("web", "the previous certificate stays in use; a restart would load %s", path);
+        gnutls_certificate_free_credentials(credentials);
+        return false;
+    }
     struct loaded *loaded = xmalloc(sizeof *loaded);
-    *loaded = (struct loaded){.older = c->newest, .credentials = credentials};
+    *loaded = (struct loaded){.older = c->newest, .credentials = credentials, .validity = validity};
     c->newest = loaded;
     log_fingerprint(credentials, path);
     return true;
@@ -102,6 +169,18 @@ void certificate_free(struct certificate *c)
         free(loaded);
     }
     free(c);
+}
+
+bool certificate_is_valid(struct certificate *c)
+{
+    return is_valid(atomic_load(&c->newest)->validity);
+}
+
+time_t certificate_near_expiry(struct certificate *c)
+{
+    struct validity v = atomic_load(&c->newest)->validity;
+
+    return expires_soon(v) ? v.until : 0;
 }
 
 void certificate_show(struct certificate *c, gnutls_session_t session)

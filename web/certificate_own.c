@@ -20,7 +20,6 @@
 
 enum {
     VALID_DAYS = 820, /* Apple's systems refuse more than 825. */
-    RENEW_DAYS = 30,
     COMMON_NAME_BYTES_MAX = 64,
 };
 
@@ -30,7 +29,7 @@ static bool still_fits(const char *path, const struct names *names)
     gnutls_datum_t pem = {0};
     bool fits = gnutls_load_file(path, &pem) >= 0 && gnutls_x509_crt_init(&crt) >= 0 &&
                 gnutls_x509_crt_import(crt, &pem, GNUTLS_X509_FMT_PEM) >= 0 &&
-                gnutls_x509_crt_get_expiration_time(crt) > time(NULL) + RENEW_DAYS * DAY_S;
+                gnutls_x509_crt_get_expiration_time(crt) > time(NULL) + CERTIFICATE_WARN_S;
 
     for (unsigned i = 0; fits && i < names->count; i++)
         fits = gnutls_x509_crt_check_hostname(crt, names->items[i]) != 0;

@@ -76,11 +76,17 @@ static void answer_state(struct exchange *x, const struct change *now)
     http_answer_bytes(x, 200, "application/json", &body);
 }
 
+/* HAProxy asks with OPTIONS unless its configuration names a method. */
+static bool require_check(struct exchange *x)
+{
+    return strcmp(x->method, "OPTIONS") == 0 || http_require_get(x);
+}
+
 void changes_handle_health(struct exchange *x)
 {
     struct change now = present(x);
 
-    if (http_require_get(x))
+    if (require_check(x))
         answer_state(x, &now);
 }
 
@@ -88,7 +94,7 @@ void changes_handle_ready(struct exchange *x)
 {
     struct change now = present(x);
 
-    if (!http_require_get(x))
+    if (!require_check(x))
         return;
     if (!now.daemon)
         http_refusal(x, RPC_S_SERVER_UNAVAILABLE, now.why);

@@ -53,6 +53,16 @@ static const char *set_hosts(const char *value, void *field)
                                         : "plain host names, without a scheme or a wildcard";
 }
 
+static const char *set_url(const char *value, void *field)
+{
+    const char *rest = value;
+
+    if ((scan_text(&rest, "https://") || scan_text(&rest, "http://")) && strcspn(rest, "/") > 0 &&
+        strpbrk(rest, " \t?#") == NULL)
+        return set_text(value, field);
+    return "the address of the console, such as https://example.org/ha/";
+}
+
 static const char *set_plain(const char *value, void *field)
 {
     struct address *a = field;
@@ -122,6 +132,7 @@ static const struct key {
     {"web", "certificate", set_path, FIELD(certificate), NULL},
     {"web", "key", set_path, FIELD(key), NULL},
     {"web", "hosts", set_hosts, FIELD(hosts), NULL},
+    {"web", "url", set_url, FIELD(url), NULL},
     {"web", "client_certificates", set_yes, FIELD(client_certificates), "no"},
     {"tls", "authority", set_path, FIELD(authority), NULL},
     {"web", "login_socket", set_path, FIELD(login_socket), "/run/holdfast-web-login.sock"},
@@ -256,7 +267,7 @@ void web_config_release(struct web_config *c)
 {
     for (unsigned i = 0; i < KEY_COUNT; i++)
         if (keys[i].set == set_text || keys[i].set == set_path || keys[i].set == set_severity ||
-            keys[i].set == set_hosts)
+            keys[i].set == set_hosts || keys[i].set == set_url)
             free(*(char **)((char *)c + keys[i].field));
     *c = (struct web_config){0};
 }

@@ -25,6 +25,7 @@ struct web_config {
     char *certificate;          /* NULL, as `key` is then: an own certificate, kept in `data`. */
     char *key;
     char *hosts;              /* More names of this server, between blanks or commas; or NULL. */
+    char *url;                /* Of the console, for links in alerts; or NULL. */
     bool client_certificates; /* The TLS handshake asks the caller for a certificate. */
     char *authority;          /* [tls] authority, which vouches for such certificates; or NULL. */
     char *login_socket;       /* Where a holdfast-web that is not root finds its helper. */

@@ -38,9 +38,8 @@ static bool type_is_allowed(struct exchange *x)
     if (type == NULL)
         return (length == NULL || strcmp(length, "0") == 0) &&
                http_header(x, "Transfer-Encoding") == NULL;
-    size_t len = strcspn(type, "; \t");
     for (size_t i = 0; i < sizeof allowed / sizeof allowed[0]; i++)
-        if (len == strlen(allowed[i]) && strncasecmp(type, allowed[i], len) == 0)
+        if (http_body_is(x, allowed[i]))
             return true;
     return false;
 }

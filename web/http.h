@@ -5,8 +5,8 @@
  * one of the http_answer functions, http_problem(), http_refusal() or http_stream(); the answer is
  * sent when the handler has returned. Every text that these functions return lives in `x->arena`.
  *
- * Before a handler runs, the request has passed web/guard.h: its Host is this server, and if its
- * method is not GET, it comes from the same origin and its body is declared as JSON or TOML. */
+ * Unless it is a health check, the request has passed web/guard.h: its Host is this server, and if
+ * its method is not GET, it comes from the same origin and its body is declared as JSON or TOML. */
 #ifndef HOLDFAST_WEB_HTTP_H
 #define HOLDFAST_WEB_HTTP_H
 
@@ -59,6 +59,11 @@ char *http_encode(struct arena *a, const char *text);
 /* Get the body as a value; an empty body is an empty map. If the body is not JSON within the limits
  * of web/json.h, answer with 400 and return NULL. */
 const struct value *http_body_json(struct exchange *x);
+/* Return whether the body is declared as the media type `type`. */
+bool http_body_is(const struct exchange *x, const char *type);
+/* Get the reference by which the caller reaches `path` of this server, which begins with a slash.
+ * It holds behind a proxy that serves this server below a path of its own. */
+const char *http_link(struct exchange *x, const char *path);
 /* Return whether the method is GET. If not, answer with 405. */
 bool http_require_get(struct exchange *x);
 

@@ -1,6 +1,7 @@
 #include <ctype.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <strings.h>
 
 #include "base/error.h"
 #include "web/http_private.h"
@@ -104,6 +105,39 @@ const struct value *http_body_json(struct exchange *x)
         return v;
     http_problem(x, 400, ERROR_INVALID_DATA, "the body cannot be read as JSON: %s", why);
     return NULL;
+}
+
+bool http_body_is(const struct exchange *x, const char *type)
+{
+    const char *given = http_header(x, "Content-Type");
+
+    return given != NULL && strcspn(given, "; \t") == strlen(type) &&
+           strncasecmp(given, type, strlen(type)) == 0;
+}
+
+/* A prefix such as //host would lead the caller, and its token, to another server. */
+static bool is_plain_path(const char *path)
+{
+    for (const char *at = path; *at != '\0'; at++)
+        if (!isalnum((unsigned char)*at) && strchr("/-._~%", *at) == NULL)
+            return false;
+    return path[0] == '/' && strstr(path, "//") == NULL;
+}
+
+const char *http_link(struct exchange *x, const char *path)
+{
+    const char *prefix = http_header(x, "X-Forwarded-Prefix"), *link = path + 1;
+
+    if (prefix != NULL && is_plain_path(prefix))
+        return arena_printf(x->arena, "%s%s", prefix,
+                            prefix[strlen(prefix) - 1] == '/' ? link : path);
+    /* Direct callers get the whole path, since scripts append it to the server's address. */
+    if (x->tls && prefix == NULL && http_header(x, "X-Forwarded-For") == NULL &&
+        http_header(x, "Forwarded") == NULL)
+        return path;
+    for (const char *at = x->path; (at = strchr(at + 1, '/')) != NULL;)
+        link = arena_printf(x->arena, "../%s", link);
+    return link;
 }
 
 bool http_require_get(struct exchange *x)

@@ -164,7 +164,7 @@ static void on_headers(struct request *r, enum http_kind kind)
 {
     const char *length = http_header(&r->x, "Content-Length");
 
-    if (kind == HTTP_MISDIRECTED) {
+    if (kind == HTTP_MISDIRECTED && !routes_is_health_check(&r->x)) {
         if (guard_admit(&r->x))
             tell_the_way(&r->x);
         return;

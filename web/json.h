@@ -33,8 +33,8 @@ void json_sink_init(struct json_sink *j, struct bytes *out);
 /* Append `v` to `out`; NULL is written as null. */
 void json_write(struct bytes *out, const struct value *v);
 
-/* Decode `text`, which must be exactly one value (RFC 8259), into `a`. Returns 0, or
- * ERROR_INVALID_DATA with the fault and its position in *ret_why (in `a`). */
+/* Decode `text`, which must be exactly one value (RFC 8259) without repeated keys, into `a`.
+ * Returns 0, or ERROR_INVALID_DATA with the fault and its position in *ret_why (in `a`). */
 uint32_t json_read(const char *text, size_t len, struct arena *a, const struct value **ret,
                    const char **ret_why);
 

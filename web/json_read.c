@@ -18,8 +18,18 @@ struct reader {
     const char *fault;
 };
 
+/* Note the fault. If the character there is a common slip, name that instead. */
 static bool fail(struct reader *r, const char *fault)
 {
+    uint32_t code = 0;
+
+    utf8_decode(r->at, (size_t)(r->end - r->at), &code);
+    if (code == 0xA0 || code == 0x202F)
+        fault = "a no-break space must be replaced by a plain one";
+    else if (code >= 0x2018 && code <= 0x201E)
+        fault = "a curly quotation mark must be replaced by a straight one";
+    else if (code == '/' || code == '#' || code == '`')
+        fault = "JSON has no comments and no backquotes";
     r->fault = r->at == r->end ? "the text ends too early" : fault;
     return false;
 }
@@ -161,6 +171,8 @@ static bool read_member(struct reader *r, unsigned depth, bool is_map)
 
     if (is_map) {
         skip_blanks(r);
+        if (r->at < r->end && *r->at == '}')
+            return fail(r, "a comma must not stand before a closing bracket");
         if (r->at == r->end || *r->at != '"')
             return fail(r, "a key in quotation marks is expected");
         if (!read_value(r, depth, &v))
@@ -173,6 +185,25 @@ static bool read_member(struct reader *r, unsigned depth, bool is_map)
         return false;
     bytes_append(&r->open, &v, sizeof v);
     return true;
+}
+
+static int compare_keys(const void *first, const void *second)
+{
+    const struct value *a = first, *b = second;
+
+    if (a->len != b->len)
+        return a->len < b->len ? -1 : 1;
+    return memcmp(a->str, b->str, a->len);
+}
+
+/* Refuse a key that occurs twice: programs disagree on which value counts. Sorts `pairs`. */
+static bool check_keys(struct reader *r, struct value_pair *pairs, size_t count)
+{
+    qsort(pairs, count, sizeof *pairs, compare_keys);
+    for (size_t i = 1; i < count && r->fault == NULL; i++)
+        if (compare_keys(&pairs[i - 1].key, &pairs[i].key) == 0)
+            r->fault = arena_printf(r->arena, "the key `%.80s` is given twice", pairs[i].key.str);
+    return r->fault == NULL;
 }
 
 /* Read what follows the opening bracket. */
@@ -202,7 +233,7 @@ static bool read_container(struct reader *r, unsigned depth, bool is_map, struct
     else
         ret->items = members;
     r->open.len = first;
-    return true;
+    return !is_map || check_keys(r, (void *)(r->open.data + first), ret->len);
 }
 
 static bool read_value(struct reader *r, unsigned depth, struct value *ret)
@@ -231,7 +262,10 @@ uint32_t json_read(const char *text, size_t len, struct arena *a, const struct v
     struct reader r = {.at = text, .end = text + len, .arena = a};
     struct value *v = arena_alloc(a, sizeof *v);
 
-    if (read_value(&r, 0, v)) {
+    take(&r, "\xEF\xBB\xBF"); /* A byte order mark, as Windows writes it. */
+    if (take(&r, "\xFF\xFE") || take(&r, "\xFE\xFF")) {
+        r.fault = "the text is UTF-16, and must be saved as UTF-8";
+    } else if (read_value(&r, 0, v)) {
         skip_blanks(&r);
         if (r.at != r.end)
             fail(&r, "more follows the value");

@@ -66,11 +66,10 @@ static void finish_requests(struct seats *seats)
 }
 
 /* Serve until a signal says to stop. */
-static int serve(const struct web *web, struct door *door, struct certificate *certificate,
-                 int signals)
+static int serve(const struct web *web, struct door *door, int signals)
 {
     struct seats *seats = seats_new();
-    struct http_server *server = http_server_new(web, seats, certificate);
+    struct http_server *server = http_server_new(web, seats, web->certificate);
     struct signalfd_siginfo got;
 
     if (server == NULL) {
@@ -84,7 +83,7 @@ static int serve(const struct web *web, struct door *door, struct certificate *c
             continue;
         if (got.ssi_signo != SIGHUP)
             break;
-        certificate_reload(certificate);
+        certificate_reload(web->certificate);
     }
     log_info("web", "stopping");
     changes_stop(web->changes);
@@ -95,8 +94,7 @@ static int serve(const struct web *web, struct door *door, struct certificate *c
 }
 
 /* Make the parts that handlers use, serve, and free them. */
-static int run_parts(struct web *web, struct door *door, struct certificate *certificate,
-                     int signals)
+static int run_parts(struct web *web, struct door *door, int signals)
 {
     web->login = web_login_new(web->config);
     if (web->login == NULL)
@@ -105,7 +103,7 @@ static int run_parts(struct web *web, struct door *door, struct certificate *cer
     web->changes = changes_new(web->link);
     web->alerts = alerts_new(web);
 
-    int status = serve(web, door, certificate, signals);
+    int status = serve(web, door, signals);
 
     alerts_free(web->alerts);
     changes_free(web->changes);
@@ -124,16 +122,16 @@ static int run(const struct web_config *config, const struct names *names)
      * either keeps freed memory from being used again. */
     mallopt(M_ARENA_MAX, 1);
     mallopt(M_MMAP_THRESHOLD, MAPPED_FROM_BYTES);
-    struct certificate *certificate = certificate_new(config, names);
-    if (certificate == NULL)
+    web.certificate = certificate_new(config, names);
+    if (web.certificate == NULL)
         goto close_signals;
     struct door *door = door_new(config);
     if (door == NULL)
         goto free_certificate;
-    status = run_parts(&web, door, certificate, signals);
+    status = run_parts(&web, door, signals);
     door_free(door);
 free_certificate:
-    certificate_free(certificate);
+    certificate_free(web.certificate);
 close_signals:
     close(signals);
     return status;
@@ -158,7 +156,10 @@ static int check(const struct web_config *config, const struct names *names)
 
         if (certificate == NULL)
             return EXIT_FAILURE;
+        bool is_valid = certificate_is_valid(certificate);
         certificate_free(certificate);
+        if (!is_valid)
+            return EXIT_FAILURE;
         warn_of_root();
     }
     printf("https://%s/\n", address_format(&config->listen, listen, sizeof listen));

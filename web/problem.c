@@ -53,7 +53,7 @@ static const struct advice {
                               "answered from this node's copy"},
     {RPC_S_SERVER_UNAVAILABLE, "ask another node, and check that holdfastd runs on this one"},
     {ERROR_TIMEOUT, "it may still be going on: read the state before you try again"},
-    {ERROR_INVALID_PARAMETER, "/api/v1/openapi.json says what each request takes"},
+    {ERROR_INVALID_PARAMETER, "api/v1/openapi.json says what each request takes"},
     {ERROR_INVALID_DATA, ""},
     {ERROR_FILE_NOT_FOUND, "check the name; GET of an object lists its properties"},
     {ERROR_CLUSTER_NODE_NOT_FOUND, "GET /api/v1/nodes lists the nodes"},

@@ -26,9 +26,15 @@ static bool route_fits(const struct route *route, const char *path)
     return strncmp(path, route->path, len) == 0 && (route->path[len - 1] == '/' || !path[len]);
 }
 
+bool routes_is_health_check(const struct exchange *x)
+{
+    return (strcmp(x->path, "/health") == 0 || strcmp(x->path, "/ready") == 0) &&
+           (strcmp(x->method, "GET") == 0 || strcmp(x->method, "OPTIONS") == 0);
+}
+
 const struct route *routes_admit(struct exchange *x)
 {
-    if (!guard_admit(x))
+    if (!routes_is_health_check(x) && !guard_admit(x))
         return NULL;
     for (size_t i = 0; i < sizeof routes / sizeof routes[0]; i++) {
         if (!route_fits(&routes[i], x->path))

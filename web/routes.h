@@ -12,6 +12,10 @@ struct route {
     bool is_public;
 };
 
+/* Return whether the request asks for /health or /ready. Load balancers ask with any Host or none,
+ * and often without TLS. These paths change nothing and need no login, so no guard applies. */
+bool routes_is_health_check(const struct exchange *x);
+
 /* Judge a request whose headers have come, before its body is read. Returns its route, or NULL if
  * the request has been answered. */
 const struct route *routes_admit(struct exchange *x);

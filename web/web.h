@@ -6,6 +6,7 @@
 struct web {
     const struct web_config *config; /* web/config.h */
     const struct names *names;       /* web/names.h */
+    struct certificate *certificate; /* web/certificate.h */
     struct link *link;               /* web/link.h */
     struct web_login *login;         /* web/login/login.h */
     struct changes *changes;         /* web/changes.h */

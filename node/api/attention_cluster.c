@@ -1,4 +1,5 @@
 /* What needs care in the cluster as a whole: its quorum, its votes, its settings. */
+#include "base/scan.h"
 #include "node/api/attention_private.h"
 
 static bool is_refused(const struct attention_facts *facts)
@@ -162,6 +163,43 @@ static void find_failed_alerts(const struct finder *f)
                                 n != NULL ? n->name : "the nodes");
 }
 
+static void add_web_certificate(const struct finder *f, const struct node *n, uint64_t until_ms)
+{
+    const uint64_t week_ms = UINT64_C(7) * 86400 * 1000, now_ms = f->facts->now_ms;
+    struct attention_item *item =
+        attention_add(f, ATTENTION_CERTIFICATE, arena_printf(f->a, "web-%u", n->id));
+
+    attention_names_add(&item->names, n->name);
+    if (until_ms > now_ms + week_ms)
+        item->severity = SEVERITY_NOTICE;
+    item->until_ms = until_ms;
+    item->title = arena_printf(f->a, "The console of %s needs a new certificate", n->name);
+    item->text = arena_printf(f->a, "the certificate of holdfast-web on %s %s%s", n->name,
+                              until_ms > now_ms ? "expires in " : "has expired",
+                              until_ms > now_ms ? attention_time_until(f, until_ms) : "");
+    item->advice = "renew the files of [web] certificate, if that is set; then run "
+                   "`systemctl reload holdfast-web` on that node";
+}
+
+/* holdfast-web notes a certificate that expires soon: web/alerts/expiry.h. */
+static void find_web_certificates(const struct finder *f)
+{
+    const struct cluster *c = f->facts->cluster;
+    const struct registry_key *key = cluster_registry_key(c, "Holdfast\\Web\\Certificates");
+
+    for (unsigned i = 0; key != NULL && i < key->value_count; i++) {
+        const struct registry_value *v = key->values[i];
+        const struct node *n = cluster_node_by_name(c, v->name);
+        uint64_t until_s;
+
+        if (n == NULL || v->len == 0)
+            continue;
+        const char *text = arena_strndup(f->a, (const char *)v->data, v->len);
+        if (scan_u64(&text, &until_s) && until_s <= INT64_MAX / 1000)
+            add_web_certificate(f, n, until_s * 1000);
+    }
+}
+
 void attention_of_cluster(const struct finder *f)
 {
     const struct attention_facts *facts = f->facts;
@@ -178,6 +216,7 @@ void attention_of_cluster(const struct finder *f)
     if (facts->copies_differ != NULL)
         attention_add(f, ATTENTION_COPIES_DIFFER, NULL)->text = facts->copies_differ;
     find_failed_alerts(f);
+    find_web_certificates(f);
     find_open(f);
     find_level(f);
 }

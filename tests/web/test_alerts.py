@@ -1,5 +1,6 @@
 """Alerts out: what begins and ends to need care reaches the programs of alert.d."""
 
+import base64
 import contextlib
 import email
 import email.policy
@@ -359,7 +360,35 @@ def test_the_mail_has_what_is_wrong_and_what_to_do(tmp_path):
     assert (tmp_path / "to").read_text() == "-i -- a@example.org b@example.org\n"
 
 
-@pytest.mark.parametrize("status", [204, 403])
+@pytest.mark.parametrize("title", ["Aufträge 日本語😀 " * 9 + "x", "=?UTF-8?B?eA==?=", "x" * 999],
+                         ids=["wide", "looks-encoded", "long"])
+def test_the_headers_of_a_mail_keep_rfc_2047(box, title):
+    box.program("sendmail", box.note)
+    alert = {"STATE": "ends", "SEVERITY": "", "ID": title, "TITLE": title, "URL": "", "NODE": "n1"}
+    subprocess.run([SENDERS / "mail", "a@example.org"], check=True,
+                   env={"PATH": f"{box.folder}:/usr/bin:/bin",
+                        **{f"HOLDFAST_{k}": v for k, v in alert.items()}})
+    head = box.file.read_bytes().partition(b"\n\n")[0].decode("ascii")
+    assert max(map(len, head.splitlines())) <= 76
+    for word in head.split("=?UTF-8?B?")[1:]:
+        assert base64.b64decode(word.partition("?")[0]).decode()  # It has whole characters.
+    mail = email.message_from_string(head, policy=email.policy.default)
+    assert (mail["Subject"], mail["X-Holdfast-Id"]) == (f"[n1] over: {title}", title)
+
+
+def test_an_alert_links_to_the_address_of_the_proxy(box):
+    box.program("note", box.note)
+    try_alerts(box, url="https://proxy.example/ha")
+    assert box.told()[0]["url"] == "https://proxy.example/ha/"
+
+
+def test_a_program_with_windows_line_endings_is_explained(box):
+    box.program("note", "")
+    (box.folder / "note").write_bytes(b"#!/bin/sh\r\ntrue\r\n")
+    assert "Windows line endings" in try_alerts(box).stderr
+
+
+@pytest.mark.parametrize("status", [204, 301, 302, 308, 403])
 def test_the_webhook_posts_the_alert_and_fails_if_that_is_refused(box, status):
     posted = []
 

@@ -12,6 +12,7 @@
 #include "base/log.h"
 #include "base/memory.h"
 #include "definition/tree.h"
+#include "web/alerts/expiry.h"
 #include "web/alerts/ledger.h"
 #include "web/alerts/look.h"
 #include "web/alerts/own_ledger.h"
@@ -279,10 +280,12 @@ static void rest(struct alerts *a)
 static void *work(void *data)
 {
     struct alerts *a = data;
+    struct expiry_report reported = {0};
 
     while (!a->stop) {
         struct round r;
 
+        expiry_report(a->web, &reported);
         round_begin(&r, a);
         if (!round_run(&r))
             rest(a);

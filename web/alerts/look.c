@@ -37,12 +37,15 @@ static uint32_t ask(const struct web *web, const char *method, const char *name,
     return code;
 }
 
-/* Get the page's address: by the first of `[web] hosts`, or `listen`, or the machine's name. */
+/* Get the page's address: `[web] url`, or by `hosts`, `listen` or the machine's name. */
 static const char *page_url(const struct web_config *config, struct arena *a)
 {
     struct address at = config->listen;
     char text[300];
 
+    if (config->url != NULL)
+        return arena_printf(a, "%s%s", config->url,
+                            config->url[strlen(config->url) - 1] == '/' ? "" : "/");
     if (config->hosts != NULL)
         snprintf(at.host, sizeof at.host, "%.*s", (int)strcspn(config->hosts, " \t,"),
                  config->hosts);

@@ -15,7 +15,9 @@
 
 #include "base/clock.h"
 #include "base/duration.h"
+#include "base/escapes.h"
 #include "base/log.h"
+#include "base/script_flaw.h"
 #include "definition/tree.h"
 #include "web/json.h"
 
@@ -207,6 +209,10 @@ static const char *run(const struct programs *p, const char *path, char **enviro
         error != 0 || c.pid == 0
             ? arena_printf(a, "cannot be run (is its line #! right?): %s", strerrordesc_np(error))
             : child_finish(&c, p, a);
+    const char *flaw = fault != NULL ? script_flaw(path) : NULL;
+    if (flaw != NULL)
+        fault = arena_printf(a, "cannot be run: it %s", flaw);
+    c.said.len = escapes_strip((char *)c.said.data, c.said.len);
     if (fault != NULL && c.said.len > 0)
         fault = arena_printf(a, "%s: %.*s", fault, (int)c.said.len, (const char *)c.said.data);
     if (c.output >= 0)

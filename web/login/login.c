@@ -222,6 +222,11 @@ bool login_require(struct exchange *x, enum role needed)
         r = (struct visitor_refusal){403, ERROR_ACCESS_DENIED,
                                      arena_printf(x->arena, "this needs the role %s, and %s has %s",
                                                   role_name(needed), v->name, role_name(v->role))};
+    else if (r.status == 0 && session_is_elsewhere(x))
+        r = (struct visitor_refusal){
+            401, ERROR_INVALID_HANDLE,
+            "this address now leads to another node, and a session is valid on one node only. Log "
+            "in again. A load balancer must keep each browser on one node (sticky sessions)"};
     else if (r.status == 0)
         r = (struct visitor_refusal){401, ERROR_ACCESS_DENIED, "log in first"};
     if (v->role != ROLE_NONE) /* The daemon's journal has the refusals of all others. */

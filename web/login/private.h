@@ -38,5 +38,7 @@ void visitor_judge(struct exchange *x, bool patient);
 /* session.c: if the request has the cookie of a session that still holds, make x->visitor its
  * visitor, and return true. */
 bool session_identify(struct exchange *x);
+/* Return whether the browser has logged in at this address, but only to other nodes. */
+bool session_is_elsewhere(struct exchange *x);
 
 #endif

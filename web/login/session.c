@@ -17,14 +17,28 @@
 
 /* A browser sends the cookies of a host to all its ports. So the name has the node, and the port as
  * the browser knows it. The prefix keeps other hosts of the domain from setting the cookie. */
-static const char *cookie_name(struct exchange *x)
+static const char *cookie_stem(struct exchange *x)
 {
-    const char *node = x->web->config->node;
     struct address host = {0};
 
     address_parse(http_header(x, "Host"), 443, &host);
-    return arena_printf(x->arena, "%sholdfast-%u-%08" PRIx32, x->tls ? "__Host-" : "", host.port,
+    return arena_printf(x->arena, "%sholdfast-%u-", x->tls ? "__Host-" : "", host.port);
+}
+
+static const char *cookie_name(struct exchange *x)
+{
+    const char *node = x->web->config->node;
+
+    return arena_printf(x->arena, "%s%08" PRIx32, cookie_stem(x),
                         (uint32_t)digest_bytes(node, strlen(node)));
+}
+
+bool session_is_elsewhere(struct exchange *x)
+{
+    const char *cookies = http_header(x, "Cookie");
+
+    return cookies != NULL && strstr(cookies, cookie_stem(x)) != NULL &&
+           http_cookie(x, cookie_name(x)) == NULL;
 }
 
 static void cookie_set(struct exchange *x, const char *value, unsigned seconds)

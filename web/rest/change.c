@@ -153,18 +153,19 @@ bool rest_goes_on(const struct value *reply)
 
 void rest_answer_begun(struct rest *r, const struct value *reply, const struct value *body)
 {
-    http_add_header(
-        r->x, "Location",
-        arena_printf(r->arena, REST_PREFIX "/operations/%" PRIu64, value_number(reply, "index")));
+    const char *path =
+        arena_printf(r->arena, REST_PREFIX "/operations/%" PRIu64, value_number(reply, "index"));
+
+    http_add_header(r->x, "Location", http_link(r->x, path));
     http_answer_json(r->x, 202, body);
 }
 
 static void answer_created(struct rest *r, const struct value *body)
 {
     const char *name = http_encode(r->arena, tree_text_at(&r->params, "name"));
+    const char *path = arena_printf(r->arena, REST_PREFIX "%s/%s", r->endpoint->path, name);
 
-    http_add_header(r->x, "Location",
-                    arena_printf(r->arena, REST_PREFIX "%s/%s", r->endpoint->path, name));
+    http_add_header(r->x, "Location", http_link(r->x, path));
     http_answer_json(r->x, 201, body);
 }
 

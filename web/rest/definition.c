@@ -1,6 +1,4 @@
 /* The cluster's definition as a whole: export, plan and apply of docs/definitions.md. */
-#include <strings.h>
-
 #include "base/error.h"
 #include "web/rest/request.h"
 
@@ -9,10 +7,7 @@ enum { BYTES_PER_TOML_VALUE = 256, BYTES_PER_OBJECT = 4096 };
 
 bool rest_body_is_toml(const struct rest *r)
 {
-    const char *type = http_header(r->x, "Content-Type");
-
-    return (r->endpoint->traits & ENDPOINT_TOML) != 0 && type != NULL &&
-           strncasecmp(type, REST_TOML, strlen(REST_TOML)) == 0;
+    return (r->endpoint->traits & ENDPOINT_TOML) != 0 && http_body_is(r->x, REST_TOML);
 }
 
 void rest_read_definition(struct rest *r)

@@ -49,6 +49,16 @@ const struct param *endpoint_common_options(const struct endpoint *e)
     return endpoint_method(e)->does == READS ? of_reads : of_changes;
 }
 
+bool endpoint_needs_body(const struct endpoint *e)
+{
+    return e->body != NULL || strcmp(e->verb, "PUT") == 0 || endpoint_is_patch(e);
+}
+
+bool endpoint_is_patch(const struct endpoint *e)
+{
+    return strcmp(e->verb, "PATCH") == 0;
+}
+
 bool endpoint_takes_if_match(const struct endpoint *e)
 {
     const struct method *m = endpoint_method(e);

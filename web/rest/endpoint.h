@@ -17,6 +17,7 @@ enum endpoint_trait {
     ENDPOINT_TOML = 1 << 4,     /* The body, or without one the answer, may be TOML. */
 };
 
+#define REST_MERGE_PATCH "application/merge-patch+json"
 #define REST_TOML "application/toml"
 
 enum { ENDPOINT_OPTIONS_MAX = 4 };
@@ -58,6 +59,9 @@ enum role endpoint_role(const struct endpoint *e);
 enum param_place endpoint_place(const struct endpoint *e, const struct param *p);
 /* Get the parameters of the query that all endpoints like `e` take: `stale` or `dry_run`. */
 const struct param *endpoint_common_options(const struct endpoint *e);
+/* Return whether a request without a body is refused. */
+bool endpoint_needs_body(const struct endpoint *e);
+bool endpoint_is_patch(const struct endpoint *e);
 bool endpoint_takes_if_match(const struct endpoint *e);
 
 #endif

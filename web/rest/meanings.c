@@ -25,7 +25,8 @@ static const struct meaning {
     {NULL, "after", NULL, "`next` of the page before."},
     {NULL, "detail", "all|state|name", "How much to tell of each item."},
     {NULL, "prefix", NULL, "Only names that begin with this."},
-    {NULL, "at", NULL, "Milliseconds since 1970, or a time ago such as -5min."},
+    {NULL, "at", NULL,
+     "Milliseconds since 1970, an ISO time with its zone, or a time ago such as -5min."},
     {NULL, "wait", NULL, "Answer at the operation's end, or after this time, such as 30s."},
     {NULL, "delete", NULL, "Stop and delete the group's resources that `resources` lacks."},
     {NULL, "risk_running_twice", NULL,
@@ -40,17 +41,18 @@ struct value schema_of_param(struct arena *a, const struct endpoint *e, const st
         [PARAM_BOOL] = "bool",  [PARAM_INTEGER] = "int", [PARAM_TEXT] = "text",
         [PARAM_NAME] = "text",  [PARAM_BYTES] = "bytes", [PARAM_TEXTS] = "[text]",
         [PARAM_LIST] = "[any]", [PARAM_MAP] = "map"};
+    const char *type = p->type == PARAM_TEXTS && endpoint_is_patch(e) ? "[text]?" : types[p->type];
 
     for (size_t i = 0; i < sizeof meanings / sizeof meanings[0]; i++) {
         const struct meaning *m = &meanings[i];
 
         if (strcmp(m->name, p->name) != 0 || (m->call != NULL && strcmp(m->call, e->call) != 0))
             continue;
-        struct value schema = schema_of_type(a, m->type != NULL ? m->type : types[p->type]);
+        struct value schema = schema_of_type(a, m->type != NULL ? m->type : type);
         tree_put(a, &schema, "description", tree_text(m->text));
         return schema;
     }
-    return schema_of_type(a, types[p->type]);
+    return schema_of_type(a, type);
 }
 
 struct value schema_of_flag(struct arena *a, const struct named_flag *f)

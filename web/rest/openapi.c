@@ -105,8 +105,10 @@ static struct value request_body(struct arena *a, const struct endpoint *e)
         tree_put(a, &schema, "required", required);
     struct value contents = content(a, "application/json", schema);
     add_toml(a, e, &contents);
+    if (endpoint_is_patch(e))
+        tree_put(a, &contents, REST_MERGE_PATCH, tree_map_of(a, "schema", schema));
     struct value body = tree_map_of(a, "content", contents);
-    tree_put(a, &body, "required", tree_bool(e->body != NULL || required.len > 0));
+    tree_put(a, &body, "required", tree_bool(endpoint_needs_body(e) || required.len > 0));
     return body;
 }
 
@@ -319,7 +321,7 @@ static struct value components(struct arena *a)
     return all;
 }
 
-static struct value document(struct arena *a)
+static struct value document(struct arena *a, const char *server)
 {
     struct value doc = TREE_MAP, info = TREE_MAP, servers = TREE_ARRAY, security = TREE_ARRAY;
     struct value schemes = security_schemes(a), unrouted = TREE_MAP;
@@ -331,7 +333,7 @@ static struct value document(struct arena *a)
         "The REST API of a Holdfast cluster. Any node serves it. In Holdfast's manual, rest.md "
         "has the rules, and api.md the meaning of each field. Later versions may add fields. "
         "/health, /ready and /metrics are outside of " REST_PREFIX ": see web.md.");
-    tree_append(a, &servers, tree_map_of(a, "url", tree_text(REST_PREFIX)));
+    tree_append(a, &servers, tree_map_of(a, "url", tree_text(server)));
     for (uint32_t i = 0; i < schemes.len; i++)
         tree_append(a, &security, tree_map_of(a, schemes.pairs[i].key.str, TREE_ARRAY));
     for (const struct unrouted *u = unrouted_calls; u->call != NULL; u++)
@@ -350,6 +352,6 @@ void rest_handle_openapi(struct exchange *x)
 {
     if (!http_require_get(x))
         return;
-    struct value doc = document(x->arena);
+    struct value doc = document(x->arena, http_link(x, REST_PREFIX));
     http_answer_json(x, 200, &doc);
 }

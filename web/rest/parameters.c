@@ -92,6 +92,18 @@ static bool read_query(struct rest *r)
     return true;
 }
 
+/* Replace `v`, the null of a PATCH for `p`, by the default (RFC 7396). Where there is no default,
+ * plain JSON may have null for a field that is left out, as generated clients send it. */
+static bool take_null(struct rest *r, const struct param *p, struct value *v)
+{
+    if (p->type == PARAM_TEXTS)
+        *v = TREE_ARRAY;
+    else if (http_body_is(r->x, REST_MERGE_PATCH))
+        return REST_REFUSE(r, "`%s` cannot be null: only a list or a single property can be reset",
+                           p->name);
+    return true;
+}
+
 static bool read_body(struct rest *r)
 {
     static const struct value empty = {.type = VALUE_MAP};
@@ -104,10 +116,14 @@ static bool read_body(struct rest *r)
     for (uint32_t i = 0; r->endpoint->body == NULL && i < r->body->len; i++) {
         const struct value_pair *given = &r->body->pairs[i];
         const struct param *p = param_in(r->method->params, given->key.str);
+        struct value v = given->value;
 
         if (!is_at(r, p, PLACE_BODY) && flag_find(r->method->name, given->key.str) == NULL)
             return refuse_unknown(r, given->key.str, PLACE_BODY);
-        if (!put_once(r, &r->params, given->key.str, given->value))
+        if (v.type == VALUE_NIL && p != NULL && endpoint_is_patch(r->endpoint) &&
+            !take_null(r, p, &v))
+            return false;
+        if (!put_once(r, &r->params, given->key.str, v))
             return false;
     }
     return true;

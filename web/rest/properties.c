@@ -5,6 +5,7 @@
 #include "base/error.h"
 #include "base/nearest.h"
 #include "base/secret.h"
+#include "base/text.h"
 #include "definition/property.h"
 #include "resources/types/types.h"
 #include "web/rest/request.h"
@@ -30,10 +31,32 @@ static const struct type *type_of(struct rest *r, const struct value *params)
                : NULL;
 }
 
+/* Get the value that resets a property. An empty text deletes a private one. */
+static struct value default_of(const struct property_info *info)
+{
+    /* The default budget depends on the resource's other properties: the node works it out. */
+    if (name_equal(info->name, "TerminateBudget"))
+        return tree_text("default");
+    if (info->kind == SETTING_DWORD && !info->own)
+        return tree_number(info->preset);
+    return info->kind == SETTING_MULTI_SZ ? TREE_ARRAY : tree_text("");
+}
+
+/* For a text, "default" is a value like any other. */
+static bool asks_for_default(const struct property_info *info, const struct value *v)
+{
+    if (info->kind != SETTING_DWORD)
+        return v->type == VALUE_NIL;
+    return info->preset_text[0] == '\0' && (v->type == VALUE_NIL || value_is_str(v, "default"));
+}
+
 static bool take_number(struct rest *r, const struct property_info *info, struct value *v)
 {
     int64_t number;
 
+    if (v->type == VALUE_REAL)
+        return REST_REFUSE(r, "%s must be a whole number, written without a point or an exponent",
+                           info->name);
     if (v->type == VALUE_BOOL && info->max == 1)
         *v = tree_number(v->boolean);
     if (v->type != VALUE_STR || v->len == 0 || value_is_str(v, SECRET_MASK))
@@ -82,7 +105,11 @@ bool rest_decode_properties(struct rest *r, const struct method *m, const struct
         is_known = is_known || (type != NULL && property_find(noun, type, p.key.str, &info));
         if (!is_known && !check_unknown(r, noun, type, p.key.str))
             return false;
-        if (is_known && info.kind == SETTING_DWORD && !take_number(r, &info, &p.value))
+        if (!is_known && p.value.type == VALUE_NIL)
+            p.value = tree_text("");
+        else if (is_known && asks_for_default(&info, &p.value))
+            p.value = default_of(&info);
+        else if (is_known && info.kind == SETTING_DWORD && !take_number(r, &info, &p.value))
             return false;
         tree_put(r->arena, &decoded, p.key.str, p.value);
     }

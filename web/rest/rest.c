@@ -51,7 +51,7 @@ static const struct endpoint *endpoint_of(struct exchange *x, struct value *ret_
     }
     if (allowed[0] == '\0') {
         http_problem(x, 404, ERROR_NOT_FOUND,
-                     "there is no %.200s; " REST_PREFIX "/openapi.json lists all paths, and a "
+                     "there is no %.200s; api/v1/openapi.json lists all paths, and a "
                      "slash within a name is written %%2F",
                      x->path);
         return NULL;
@@ -73,7 +73,11 @@ void rest_handle(struct exchange *x)
         return;
     if (!value_is_true(&r.options, "dry_run") && !login_require(x, endpoint_role(r.endpoint)))
         return;
-    if (r.endpoint->serve != NULL)
+    /* curl sends an empty body for a missing @FILE. Read as {}, it would reset every setting. */
+    if (x->body_len == 0 && endpoint_needs_body(r.endpoint))
+        (void)REST_REFUSE(&r, "the body is empty, so it defines nothing; if it comes from a file, "
+                              "check that the file exists");
+    else if (r.endpoint->serve != NULL)
         r.endpoint->serve(&r);
     else if (r.method->does == READS)
         rest_read(&r);

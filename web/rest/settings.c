@@ -65,6 +65,9 @@ static bool copy_properties(struct rest *r, const struct value *body, enum entry
 
         if (kind == ENTRY_GROUP && entry_key_is_reserved(kind, p->key.str))
             return REST_REFUSE(r, "a group has no property `%s`", p->key.str);
+        if (p->value.type == VALUE_REAL)
+            return REST_REFUSE(
+                r, "%.80s must be a text, or a number without a point or an exponent", p->key.str);
         /* The cluster itself changes DefaultOwner. */
         if (p->value.type != VALUE_NIL &&
             !(kind == ENTRY_GROUP && is_answer(body) && name_equal(p->key.str, "DefaultOwner")))
