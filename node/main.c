@@ -341,6 +341,7 @@ int main(int argc, char **argv)
         config_release(&config);
         return 0;
     }
+    setenv("HOLDFAST_NODE_SOCKET", config.socket, 1); /* The monitor passes it on to drivers. */
     int status = check     ? check_file(path, &config)
                  : salvage ? salvage_node(&config, request)
                            : serve(path, &config, foreground, log_format);

@@ -190,14 +190,22 @@ void holds_drop_one(int fd, const struct hold *hold)
 
 bool holds_find(int fd, enum hold_kind kind, struct hold *ret)
 {
+    unsigned cursor = 0;
+
+    return holds_next(fd, kind, &cursor, ret);
+}
+
+bool holds_next(int fd, enum hold_kind kind, unsigned *cursor, struct hold *ret)
+{
     struct hold table[HOLDS_MAX];
 
     table_read(fd, table);
-    for (unsigned i = 0; i < HOLDS_MAX; i++) {
+    for (unsigned i = *cursor; i < HOLDS_MAX; i++) {
         if (table[i].kind != kind)
             continue;
         if (ret != NULL)
             *ret = table[i];
+        *cursor = i + 1;
         return true;
     }
     return false;

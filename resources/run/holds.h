@@ -62,6 +62,9 @@ struct hold {
             uint32_t note;     /* For the driver's own use. */
             uint32_t stop_ms;  /* See driver_undo_ms(). */
         } undo;
+        struct {
+            uint32_t note; /* For the driver's own use. */
+        } cgroup;
         uint8_t reserved[56];
     };
     char path[HOLD_PATH_BYTES]; /* PERMIT, CGROUP and MOUNT. UNDO: for the driver's own use. */
@@ -87,6 +90,9 @@ void holds_drop(int fd, enum hold_kind kind);
 void holds_drop_one(int fd, const struct hold *hold);
 /* Get the first hold of a kind; false if there is none. `ret` may be NULL. */
 bool holds_find(int fd, enum hold_kind kind, struct hold *ret);
+/* Get the next hold of a kind; false after the last. Begin with *cursor = 0. Holds may be dropped
+ * meanwhile. */
+bool holds_next(int fd, enum hold_kind kind, unsigned *cursor, struct hold *ret);
 bool holds_are_empty(int fd);
 
 /* Try once to end all things of known kinds but HOLD_UNDO. Returns whether all are gone. With

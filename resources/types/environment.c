@@ -12,8 +12,17 @@
  * node. */
 static bool is_passed_on(const char *entry)
 {
-    static const char *const names[] = {"PATH=", "HOME=",     "USER=", "LOGNAME=", "SHELL=",
-                                        "LANG=", "LANGUAGE=", "LC_",   "TZ=",      "OCF_ROOT="};
+    static const char *const names[] = {"PATH=",
+                                        "HOME=",
+                                        "USER=",
+                                        "LOGNAME=",
+                                        "SHELL=",
+                                        "LANG=",
+                                        "LANGUAGE=",
+                                        "LC_",
+                                        "TZ=",
+                                        "OCF_ROOT=",
+                                        "HOLDFAST_NODE_SOCKET="};
 
     for (size_t i = 0; i < sizeof names / sizeof names[0]; i++)
         if (strncmp(entry, names[i], strlen(names[i])) == 0)
@@ -31,8 +40,11 @@ const char *const *environment_make(const struct handler_context *c, const char 
         count++;
     while (own[own_count] != NULL)
         own_count++;
-    all = arena_alloc(a, (count + own_count + 7) * sizeof *all);
+    all = arena_alloc(a, (count + own_count + 8) * sizeof *all);
     all[n++] = PATH_DEFAULT;
+    /* Otherwise su has logind move the service into a session, which has none of its limits, and
+     * which systemd kills at the beginning of a shutdown. */
+    all[n++] = "XDG_SESSION_CLASS=none";
     for (size_t i = 0; i < count; i++)
         if (is_passed_on(environ[i]))
             all[n++] = environ[i];

@@ -6,6 +6,7 @@ import os
 import re
 import signal
 
+import msgpack
 import pytest
 from hosts import TOP, at_once, cluster, wait_for
 
@@ -207,6 +208,7 @@ def test_while_systemd_hangs_units_run_on_fail_and_are_ended(node):
 
 def test_a_start_job_that_waits_cannot_run_after_the_end(node):
     first = Unit(node, SLOW + PLAIN)
+    first.sh("holdfast resource delete NAME")  # The unit of another group is not pulled in.
     u = Unit(node, f"{PLAIN}[Unit]\nWants={first.name}.service\nAfter={first.name}.service\n")
     u.sh("holdfast resource online NAME")
     wait_for(first.file("began").exists, "the job waits")
@@ -294,6 +296,159 @@ def test_what_would_start_at_boot_is_refused(node):
                "[Socket]\nListenStream=/run/%n\n[Install]\nWantedBy=sockets.target\n")
     u.sh("systemctl enable --now NAME.socket")
     assert u.fill("disable --now NAME.socket") in u.refusal()
+
+
+AS_DAEMON = "-s /bin/sh daemon -c"
+
+
+@pytest.mark.parametrize("text", [
+    f"ExecStart=/bin/su {AS_DAEMON} 'exec /bin/sleep 8NUMBER'",
+    f"Type=forking\nExecStart=/sbin/runuser -l {AS_DAEMON} 'setsid -f /bin/sleep 8NUMBER'",
+], ids=["su", "forking"])
+def test_a_change_of_user_stays_in_the_cgroup(node, text):
+    u = Unit(node, text + "\n")
+    u.online()
+    pid = wait_for(u.pids, "it runs")[0]
+    assert u.sh(f"grep ^0:: /proc/{pid}/cgroup").endswith(f"/{u.name}.service")
+
+
+def test_su_stays_in_the_cgroup_of_a_process_resource(node):
+    node.holdfast("group", "create", "su")
+    node.holdfast("resource", "create", "su/su", "--type", "process",
+                  f"CommandLine=exec su - {AS_DAEMON} 'exec /bin/sleep 7999'")
+    node.holdfast("group", "online", "su")
+    assert "holdfastd.service" in node.sh(f"cat /proc/{node.pid('^/bin/sleep 7999$')}/cgroup")
+
+
+@pytest.mark.parametrize("command, by_hand", [
+    (f"read x </tmp/NAME.go; env -i su {AS_DAEMON} 'exec /bin/sleep 8NUMBER'", False),
+    ("read x </tmp/NAME.go; systemd-run --scope /bin/sleep 8NUMBER", False),
+    (f"su {AS_DAEMON} 'setsid -f /bin/sleep 8NUMBER'", True),
+], ids=["no-environment", "scope", "taken-over"])
+def test_a_process_that_has_left_the_cgroup_is_killed_without_systemd(node, command, by_hand):
+    u = Unit(node, f'ExecStart=/bin/sh -c "{command}; exec sleep 999"\n', "IsAlivePollInterval=1h")
+    if by_hand:
+        u.sh("systemctl start NAME")
+        wait_for(u.pids, "it runs")
+    u.online()
+    if not by_hand:
+        u.sh("echo >/tmp/NAME.go")
+    wait_for(lambda: u.pids() and "has left" in u.sh("holdfast resource logs NAME"), "it is seen")
+    with systemd_hangs(node):
+        u.sh("holdfast resource fail NAME")
+        u.wait("Failed")
+        assert not u.pids()
+
+
+def pair(node, bound=True):
+    """A server that pulls in a helper, both in the server's group."""
+    helper = Unit(node)
+    server = Unit(node, f"{PLAIN}[Unit]\nRequires={helper.name}.service\n"
+                        f"After={helper.name}.service\n")
+    if bound:
+        node.write(helper.fill("/etc/systemd/system/NAME.service.d/bound.conf"),
+                   server.fill("[Unit]\nBindsTo=NAME.service\n"))
+    server.sh(f"holdfast resource move {helper.name} --to gNAME")
+    return server, helper
+
+
+@pytest.mark.parametrize("first", ["helper", "server", "neither"])
+def test_units_that_need_each_other_start_stop_and_restart(node, first):
+    server, helper = pair(node)
+    if first != "neither":
+        lower, upper = (helper, server) if first == "helper" else (server, helper)
+        upper.sh(f"holdfast resource depend NAME --on {lower.name}")
+    for command in ("group online gNAME", "group offline gNAME", "group online gNAME",
+                    "resource restart NAME", f"resource restart {helper.name}",
+                    "group offline gNAME"):
+        server.sh(f"holdfast {command} --wait")
+        state = "inactive" if "offline" in command else "active"
+        assert (server.settles(), helper.settles()) == (state, state), command
+    assert not re.search(f"({server.name}|{helper.name}) .*-> Failed", node.holdfast("events"))
+
+
+def test_a_unit_that_starts_along_is_undone_with_the_one_that_pulled_it_in(node):
+    helper = Unit(node, ONESHOT, "TerminateBudget=10s")
+    server = Unit(node, SLOW + PLAIN + helper.fill("[Unit]\nRequires=NAME.service\n"
+                                                   "After=NAME.service\n"))
+    server.sh(f"""holdfast resource move {helper.name} --to gNAME
+                  holdfast resource depend {helper.name} --on NAME; holdfast group online gNAME""")
+    wait_for(server.file("began").exists, "the helper has started")
+    assert helper.file("up").exists()
+    server.sh("holdfast resource fail NAME")
+    server.wait("Failed")
+    assert not helper.file("up").exists() and not node.succeeds(f"systemctl start {helper.name}")
+
+
+def test_a_unit_is_not_pulled_in_before_its_dependencies(node):
+    server, helper = pair(node, bound=False)
+    disk = Unit(node, SLOW + PLAIN)
+    server.sh(f"""holdfast resource move {disk.name} --to gNAME
+        holdfast resource depend {helper.name} --on {disk.name}; holdfast group online gNAME""")
+    wait_for(lambda: f"waits for {disk.name}" in server.sh("holdfast resource logs NAME || :"),
+             "the server waits")
+    assert not helper.pids()
+    disk.sh("echo >/tmp/NAME.go")
+    node.wait("group", f"g{server.name}", "Online")
+
+
+def test_a_unit_of_another_group_is_not_pulled_in_until_its_resource_is_deleted(node):
+    other = Unit(node)
+    Unit(node, PLAIN + other.fill("[Unit]\nWants=NAME.service\n")).online()
+    u = Unit(node, PLAIN + other.fill("[Unit]\nRequires=NAME.service\n"))
+    assert f"requires {other.name}.service" in u.refusal()
+    assert other.settles() == "inactive"
+    other.sh("holdfast resource delete NAME")
+    u.online()
+    assert other.settles() == "active"
+
+
+def test_a_standby_check_finds_a_missing_or_masked_unit(node):
+    def lack(unit):
+        question = {"type": "systemd", "dir": "/tmp", "properties": {"ServiceName": unit}}
+        node.path("/tmp/question").write_bytes(msgpack.packb(question))
+        return node.sh("/usr/local/lib/holdfast/drivers/systemd could-start </tmp/question")
+    assert "has no unit" in lack("later")
+    node.write("/usr/lib/systemd/system/later.service", f"[Service]\n{ONESHOT}")
+    node.sh("systemctl daemon-reload")
+    assert lack("later") == ""
+    node.sh("systemctl mask later")
+    assert "is masked" in lack("later")
+
+
+def test_a_shutdown_keeps_its_order_whatever_the_units_are_ordered_after():
+    def notes(name):
+        return f"ExecStop=/bin/sh -c 'sleep 0.3; echo {name} >>/shared/order'\n"
+
+    stays = "[Service]\nType=oneshot\nRemainAfterExit=yes\n"
+    with cluster(1) as (n1,):
+        n1.write("/etc/systemd/system/resource-agents-deps.target",
+                 "[Unit]\nRequires=storage.service\nAfter=storage.service\n")
+        n1.write("/etc/systemd/system/storage.service",
+                 stays + notes("storage") + "[Unit]\nAfter=multi-user.target\n")
+        n1.write("/etc/systemd/system/blk-availability.service", stays + notes("storage"))
+        n1.write("/etc/systemd/system/hook.service",
+                 stays + notes("hook") + "[Unit]\nAfter=holdfastd.service\n")
+        n1.sh("systemctl daemon-reload")
+        n1.reboot()
+        n1.sh("systemctl is-active storage; systemctl start hook blk-availability")
+
+        units = late, direct, edited, old = [
+            Unit(n1, PLAIN + notes("NAME") + f"[Unit]\nAfter={after}\n")
+            for after in ("multi-user.target", "holdfastd.service", "", "holdfastd.service")]
+        for upper, lower in zip(units, units[1:]):
+            late.sh(f"holdfast resource move {lower.name} --to gNAME;"
+                    f"holdfast resource depend {upper.name} --on {lower.name}")
+        late.sh("holdfast group online gNAME --wait")
+        edited.sh("echo After=holdfastd.service >>/etc/systemd/system/NAME.service")
+        # The drop-in of 0.1.0, which the next driver replaces.
+        old.sh("sed -i s/=handover-/=/ /run/systemd/system/NAME.service.d/zz-holdfast.conf;"
+               "systemctl daemon-reload; pkill -KILL -f 'drivers/systemd serve NAME$'")
+        wait_for(lambda: "handover" in old.sh("systemctl show -p Before NAME"), "it is replaced")
+        n1.write("/shared/order", "")
+        n1.machine.reboot()
+        assert n1.sh("cat /shared/order").split() == [
+            "hook", *(u.name for u in units), "storage", "storage"]
 
 
 def test_it_ends_when_the_monitor_is_killed_or_the_guardian_too(node):

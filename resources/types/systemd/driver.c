@@ -11,22 +11,29 @@
 #include "base/error.h"
 #include "base/pidfd.h"
 #include "resources/driver/secrets.h"
+#include "resources/types/systemd/companions.h"
 #include "resources/types/systemd/gate.h"
+#include "resources/types/systemd/handover.h"
 #include "resources/types/systemd/refusal.h"
+#include "resources/types/systemd/strays.h"
 #include "resources/types/systemd/unit_cgroup.h"
 
 enum {
     GREETING_MS = 15000, /* A systemd that is silent for this long is not asked to start a unit. */
     LOOK_MS = 1000,      /* Time for an answer about a running unit, and between two looks. */
     AFTERMATH_MS = 1000, /* Time for the ExecStopPost of a unit that has failed. */
+    COMPANION_MS = 100,  /* Time between two looks at companions, which send no signals here. */
     EXTEND_AHEAD_MS = 20000,    /* A stop gets more time this long before its deadline. */
     UNIT_STOP_MS_MAX = 3600000, /* The longest TimeoutStopSec that counts; it may be infinite. */
 };
+
+enum { TOPIC_STRAY };
 
 /* A process is the driver of one resource, so these are the state of the process. */
 static struct manager manager;
 static struct {
     bool reserved;
+    bool is_ordered;   /* The order of the unit at a shutdown was checked. */
     bool silent;       /* systemd has not answered the last look. */
     bool had_daemon;   /* A forking unit was seen with processes. */
     uint64_t since_ms; /* When the unit was first seen to stop; 0: it was not. */
@@ -34,16 +41,24 @@ static struct {
     int pid_fd; /* Readable once `pid` has ended; -1: none. */
 } seen = {.pid_fd = -1};
 
-/* Get ServiceName with its ending, as systemctl would complete it. */
 static const char *given_name(struct driver *d)
 {
-    static const char endings[] = " .service .socket .target .device .mount .automount .swap "
-                                  ".timer .path .slice .scope ";
-    const char *name = driver_text(d, "ServiceName"), *dot = strrchr(name, '.');
+    return service_full_name(driver_text(d, "ServiceName"), &d->call);
+}
 
-    if (dot != NULL && strstr(endings, arena_printf(&d->call, " %s ", dot)) != NULL)
-        return name;
-    return arena_printf(&d->call, "%s.service", name);
+static bool find_own_undo(struct driver *d, struct hold *ret)
+{
+    for (unsigned at = 0; holds_next(d->holds, HOLD_UNDO, &at, ret);)
+        if (ret->undo.note == UNDO_OF_UNIT)
+            return true;
+    return false;
+}
+
+static bool has_own_undo(struct driver *d)
+{
+    struct hold hold;
+
+    return find_own_undo(d, &hold);
 }
 
 static int read_unit(struct driver *d, struct service *ret)
@@ -77,11 +92,39 @@ static void forget_main_process(void)
     seen.pid_fd = -1;
 }
 
+static void hold_strays(struct driver *d, const struct service *s, bool orphans)
+{
+    manager.scope_changed = false;
+    pid_t unheld = strays_hold(d, &manager, s, orphans);
+    if (unheld == 0)
+        driver_drop_notice(TOPIC_STRAY);
+    else
+        driver_tell_notice(TOPIC_STRAY, NOTICE_WARNING,
+                           "%s could run twice: too many of its processes have left its cgroup to "
+                           "be killed with it. Use User= or setpriv instead of su or sudo",
+                           s->id);
+}
+
+/* Keep the gate open in maintenance, so that `systemctl restart` works. */
+static void follow_maintenance(struct driver *d)
+{
+    if (manager.unit[0] == '\0')
+        return;
+    if (driver_in_maintenance()) {
+        if (!gate_open(d, manager.unit))
+            driver_log("cannot permit manual starts: %s", strerror(errno));
+    } else if (holds_find(d->holds, HOLD_PERMIT, NULL)) {
+        gate_close(d, manager.unit);
+    }
+}
+
 /* Watch the main process too: a systemd that hangs does not report its end. */
 static void follow(struct driver *d, const struct service *s)
 {
     seen.reserved = seen.reserved || gate_reserve(d, s->id);
     seen.had_daemon |= strcmp(s->type, "forking") == 0 && strcmp(s->sub_state, "running") == 0;
+    if (manager.scope_changed || s->main_pid != seen.pid)
+        hold_strays(d, s, false);
     if (s->main_pid == seen.pid)
         return;
     forget_main_process();
@@ -90,6 +133,13 @@ static void follow(struct driver *d, const struct service *s)
     seen.pid_fd = seen.pid != 0 ? pidfd_of((pid_t)seen.pid) : -1;
     if (seen.pid_fd >= 0)
         driver_watch(seen.pid_fd);
+}
+
+static bool is_up_again(struct driver *d)
+{
+    struct service s;
+
+    return service_read(&manager, manager.unit, &d->call, &s) == 0 && service_is_up(&s);
 }
 
 /* Judge a unit that is not up. The guardian kills what is left of a failed resource, so a stop
@@ -106,11 +156,19 @@ static enum driver_outcome judge_end(struct driver *d, const struct service *s)
         driver_wake_in(LOOK_MS);
         return DRIVER_DONE;
     }
+    if (!service_was_cut_short(s) && pulled_down_by_cluster(d, &manager, s)) {
+        driver_wake_in(LOOK_MS);
+        return DRIVER_DONE;
+    }
+    manager_listen(&manager);
+    if (manager.changed && is_up_again(d))
+        return DRIVER_DONE;
     if (clean)
-        return driver_fail(ERROR_SERVICE_NOT_ACTIVE,
-                           "%s was stopped or restarted outside of the cluster, or has exited with "
-                           "status 0",
-                           s->id);
+        return driver_fail(
+            ERROR_SERVICE_NOT_ACTIVE,
+            "%s was stopped or restarted outside of the cluster, or has exited with "
+            "status 0; to restart it, use `holdfast resource restart` or maintenance",
+            s->id);
     return driver_fail(ERROR_RESOURCE_FAILED, "%s has failed: %s; see `journalctl -u %s`", s->id,
                        service_describe_end(s, &d->call), s->id);
 }
@@ -121,11 +179,28 @@ static enum driver_outcome judge_without_systemd(struct driver *d)
     if (!seen.silent)
         driver_log("%s; the unit counts as running while it has processes", manager.error);
     seen.silent = true;
-    if (!holds_find(d->holds, HOLD_UNDO, NULL) && unit_cgroup_is_empty(d))
+    if (!has_own_undo(d) && unit_cgroup_is_empty(d))
         return driver_fail(ERROR_RESOURCE_FAILED, "%s has no process left, and %s", given_name(d),
                            manager.error);
     driver_wake_in(LOOK_MS);
     return DRIVER_DONE;
+}
+
+/* Take back a unit that is up: an administrator or another resource may have started it. */
+static void reclaim(struct driver *d, const struct service *s)
+{
+    seen.since_ms = 0;
+    unit_cgroup_hold(d, s, CGROUP_OF_UNIT);
+    gate_allow_commands(d, s->id);
+    if (!driver_in_maintenance())
+        holds_drop(d->holds, HOLD_PERMIT);
+    /* An earlier version of the driver has ordered the unit before Holdfast itself. */
+    if (!seen.is_ordered) {
+        struct service copy = *s;
+
+        seen.is_ordered =
+            handover_follows(s, &d->call) || gate_load(d, &manager, &copy, GATE_OWN) != -ETIMEDOUT;
+    }
 }
 
 static enum driver_outcome systemd_look(struct driver *d)
@@ -134,9 +209,14 @@ static enum driver_outcome systemd_look(struct driver *d)
     enum driver_outcome outcome = DRIVER_DONE;
 
     manager_allow(&manager, LOOK_MS);
+    follow_maintenance(d);
+    if (companions_hand_over(d))
+        driver_wake_in(COMPANION_MS);
     if (read_unit(d, &s) < 0)
         return judge_without_systemd(d);
     seen.silent = false;
+    if (service_is_up(&s))
+        reclaim(d, &s);
     follow(d, &s);
     if (!service_is_up(&s))
         outcome = judge_end(d, &s);
@@ -149,8 +229,14 @@ static enum driver_outcome systemd_look(struct driver *d)
 
 static enum driver_outcome systemd_check(struct driver *d, bool thorough)
 {
-    (void)thorough;
+    manager.scope_changed |= thorough; /* A process can change its cgroup without systemd, too. */
     return systemd_look(d);
+}
+
+static enum driver_outcome systemd_find(struct driver *d)
+{
+    driver_wake_for_maintenance();
+    return systemd_check(d, true);
 }
 
 static enum driver_outcome systemd_wake(struct driver *d)
@@ -162,8 +248,11 @@ static enum driver_outcome systemd_wake(struct driver *d)
         forget_main_process();
         manager.changed = true;
     }
-    if (manager.changed || seen.silent || seen.since_ms != 0)
+    if (manager.changed || seen.silent || seen.since_ms != 0 ||
+        driver_in_maintenance() != holds_find(d->holds, HOLD_PERMIT, NULL))
         return systemd_look(d);
+    if (companions_hand_over(d))
+        driver_wake_in(COMPANION_MS);
     return DRIVER_DONE; /* The signals were about other units. */
 }
 
@@ -182,19 +271,15 @@ static enum driver_outcome prepare(struct driver *d, struct service *s)
     if (driver_secrets_provide(d, d->type, &(struct credentials_reader){0}) != DRIVER_DONE)
         return service_is_down(s) ? DRIVER_FAILED : DRIVER_NOWHERE;
     undo.undo.limit_ms = driver_number(d, "StopTimeout");
-    if (!seen.reserved || !unit_cgroup_hold(d, s) || !gate_open(d, s->id) ||
-        !gate_install(d, s->id))
+    /* Opening the gate ends a loan, and with it the lender's duty to undo the start. */
+    bool inherits_undo = gate_is_lent(d, s->id) && service_needs_undo(s);
+    if (!seen.reserved || !unit_cgroup_hold(d, s, CGROUP_OF_UNIT) ||
+        (inherits_undo && !holds_take(d->holds, &undo)) || !gate_open(d, s->id))
         return driver_say(service_is_down(s) ? DRIVER_NOT_HERE : DRIVER_NOWHERE,
                           error_from_errno(errno), "cannot take charge of %s: %s", s->id,
                           errno == ENOTSUP ? "that needs cgroups of version 2, and Linux 5.14"
                                            : strerror(errno));
-    /* systemd forgets a stopped unit that nothing refers to, and then reads its files anew. */
-    rc = read_unit(d, s);
-    if (rc == 0 && (s->need_daemon_reload || !gate_is_loaded(s, &d->call))) {
-        driver_log("having systemd reload its units, for the drop-in of %s", s->id);
-        rc = manager_order(&manager, "Reload", "");
-        rc = rc < 0 ? rc : read_unit(d, s);
-    }
+    rc = gate_load(d, &manager, s, GATE_OWN);
     if (rc < 0)
         return fail_call(d, rc, "prepare");
     if (!gate_is_loaded(s, &d->call))
@@ -202,7 +287,8 @@ static enum driver_outcome prepare(struct driver *d, struct service *s)
                            "another file overrides zz-holdfast.conf: see `systemctl cat %s`",
                            s->id);
     /* The reload may have brought another slice. */
-    if (!unit_cgroup_hold(d, s) || (service_needs_undo(s) && !holds_take(d->holds, &undo)))
+    if (!unit_cgroup_hold(d, s, CGROUP_OF_UNIT) ||
+        (service_needs_undo(s) && !holds_take(d->holds, &undo)))
         return driver_fail(error_from_errno(errno), "cannot note its hold: %s", strerror(errno));
     return DRIVER_DONE;
 }
@@ -229,23 +315,65 @@ static enum driver_outcome start(struct driver *d, struct service *s)
     /* Clear systemd's count of starts: the resource's restart policy sets the limit. */
     manager_order(&manager, "ResetFailedUnit", "s", manager.unit);
     rc = manager_order(&manager, "StartUnit", "ss", manager.unit, "replace");
-    while (rc == 0 && (rc = read_unit(d, s)) == 0 && s->job != 0)
-        if (!manager_wait(&manager, LOOK_MS))
+    while (rc == 0 && (rc = read_unit(d, s)) == 0 &&
+           (s->job != 0 || companions_are_busy(d, &manager))) {
+        if (manager.scope_changed)
+            hold_strays(d, s, false);
+        if (!manager_wait(&manager, s->job != 0 ? LOOK_MS : COMPANION_MS))
             return driver_fail(ERROR_RESOURCE_CALL_TIMED_OUT,
                                "%s is still %s (%s) after StartTimeout: see `systemctl list-jobs`",
                                s->id, s->active_state, s->sub_state);
+    }
     if (rc == 0 && !gate_close(d, manager.unit))
         return driver_fail(error_from_errno(errno), "cannot remove a permit: %s", strerror(errno));
     /* Look again: a restart by hand may have slipped through before the gate closed. */
     rc = rc < 0 ? rc : read_unit(d, s);
     if (rc < 0)
         return fail_call(d, rc, "start");
+    hold_strays(d, s, true);
     if (!service_is_up(s))
         return fail_start(d, s);
-    if (!unit_cgroup_hold(d, s))
+    if (!unit_cgroup_hold(d, s, CGROUP_OF_UNIT))
         return driver_fail(error_from_errno(errno), "cannot note its hold: %s", strerror(errno));
     holds_drop(d->holds, HOLD_PERMIT);
     return DRIVER_DONE;
+}
+
+static enum driver_outcome start_with_companions(struct driver *d, struct service *s)
+{
+    static struct companions companions;
+    enum driver_outcome outcome = companions_await(&companions, d, &manager, s);
+
+    if (outcome == DRIVER_DONE)
+        outcome = prepare(d, s);
+    if (outcome == DRIVER_DONE)
+        outcome = companions_admit(&companions, d, &manager);
+    if (outcome == DRIVER_DONE)
+        outcome = start(d, s);
+    /* After a failure the locks stay until the guardian kills this process and the companions. */
+    if (outcome == DRIVER_DONE)
+        companions_release(&companions);
+    return outcome;
+}
+
+static enum driver_outcome check_machine(void)
+{
+    if (sd_booted() > 0 && geteuid() == 0)
+        return DRIVER_DONE;
+    return driver_say(DRIVER_NOT_HERE, ERROR_NOT_SUPPORTED,
+                      "units need a machine that runs systemd, and a node that runs as root");
+}
+
+static enum driver_outcome systemd_could_start(struct driver *d)
+{
+    struct service s;
+
+    if (check_machine() != DRIVER_DONE)
+        return DRIVER_NOT_HERE;
+    manager_allow(&manager, DRIVER_PATIENCE_MS / 2);
+    if (manager_order(&manager, "LoadUnit", "s", given_name(d)) < 0 || read_unit(d, &s) < 0)
+        return DRIVER_DONE;
+    return refusal_foresee(d, &manager, &s);
 }
 
 static enum driver_outcome systemd_online(struct driver *d)
@@ -256,9 +384,9 @@ static enum driver_outcome systemd_online(struct driver *d)
     bool was_up;
     int rc;
 
-    if (sd_booted() <= 0 || geteuid() != 0)
-        return driver_say(DRIVER_NOT_HERE, ERROR_NOT_SUPPORTED,
-                          "units need a machine that runs systemd, and a node that runs as root");
+    if (check_machine() != DRIVER_DONE)
+        return DRIVER_NOT_HERE;
+    driver_wake_for_maintenance();
     driver_progress(GREETING_MS, "an answer from systemd");
     manager_allow(&manager, limit_ms < GREETING_MS ? limit_ms : GREETING_MS);
     rc = manager_order(&manager, "LoadUnit", "s", given_name(d));
@@ -268,14 +396,12 @@ static enum driver_outcome systemd_online(struct driver *d)
     rc = rc < 0 ? rc : read_unit(d, &s);
     if (rc < 0)
         return fail_call(d, rc, "load");
-    was_up = service_is_up(&s);
+    was_up = service_is_up(&s) && !gate_is_lent(d, s.id);
     driver_progress(limit_ms, "systemd to start %s", s.id);
     manager_allow(&manager, limit_ms);
     outcome = refusal_check(d, &manager, &s);
     if (outcome == DRIVER_DONE)
-        outcome = prepare(d, &s);
-    if (outcome == DRIVER_DONE)
-        outcome = start(d, &s);
+        outcome = start_with_companions(d, &s);
     if (outcome != DRIVER_DONE)
         return outcome;
     follow(d, &s);
@@ -284,14 +410,6 @@ static enum driver_outcome systemd_online(struct driver *d)
 }
 
 /* ------------------------------------------------------------------ stopping */
-
-static bool node_is_stopping(struct driver *d)
-{
-    const char *name = gate_node_unit(&d->call);
-    struct service node;
-
-    return name[0] != '\0' && service_read(&manager, name, &d->call, &node) == 0 && node.job != 0;
-}
 
 /* Move the deadline of a stop towards the unit's own TimeoutStopSec. Each step is progress for
  * PendingTimeout, and needs a systemd that answers. */
@@ -313,14 +431,16 @@ static int stop(struct driver *d, bool patient, struct service *s)
     uint64_t began_ms = clock_boot_ms();
     int rc = read_unit(d, s);
 
+    if (rc == 0 && holds_find(d->holds, HOLD_PERMIT, NULL))
+        gate_close(d, s->id);
     if (rc < 0 || (service_is_down(s) && s->job == 0))
         return rc;
     if (service_is_up(s)) /* The guardian may have ended a start in its last moment. */
         gate_allow_commands(d, s->id);
     rc = manager_order(&manager, "StopUnit", "ss", manager.unit, "replace");
     while (rc == 0 && (rc = read_unit(d, s)) == 0 && !service_is_down(s)) {
-        /* The drop-in orders this job after a stop of Holdfast, which in turn waits for it. */
-        if (service_is_up(s) && node_is_stopping(d))
+        /* The drop-in orders this job after the handover, which in turn waits for it. */
+        if (service_is_up(s) && handover_has_begun(&manager, &d->call))
             rc = manager_order(&manager, "StopUnit", "ss", manager.unit, "ignore-dependencies");
         if (patient)
             extend_stop(s, began_ms);
@@ -376,7 +496,8 @@ static enum driver_outcome undo(struct driver *d, bool patient)
         snprintf(manager.error, sizeof manager.error, "%s", text);
         return driver_fail(ERROR_RESOURCE_FAILED, "%s", text);
     }
-    holds_drop(d->holds, HOLD_UNDO);
+    for (struct hold hold; find_own_undo(d, &hold);)
+        holds_drop_one(d->holds, &hold);
     return report_stop(d, &s);
 }
 
@@ -385,31 +506,40 @@ static enum driver_outcome systemd_offline(struct driver *d)
 {
     uint32_t limit_ms = type_get_dword(d->type, d->newest, "StopTimeout");
     bool patient = !type_has(d->type, d->newest, "StopTimeout");
+    enum driver_outcome outcome;
     struct service s;
 
     if (!holds_find(d->holds, HOLD_CGROUP, NULL))
         return DRIVER_DONE; /* Nothing was started. */
     driver_progress(limit_ms, "systemd to stop %s", given_name(d));
     manager_allow(&manager, limit_ms);
-    if (holds_find(d->holds, HOLD_UNDO, NULL))
-        return undo(d, patient);
-    if (stop(d, patient, &s) < 0)
-        return driver_deviate(ERROR_PROCESS_ABORTED, "killed: %s", manager.error);
-    return report_stop(d, &s);
+    if (has_own_undo(d))
+        outcome = undo(d, patient);
+    else if (stop(d, patient, &s) < 0)
+        outcome = driver_deviate(ERROR_PROCESS_ABORTED, "killed: %s", manager.error);
+    else
+        outcome = report_stop(d, &s);
+    companions_stop(d, &manager);
+    return outcome;
 }
 
 static void systemd_clean_up(struct driver *d)
 {
+    struct service s;
+
     manager_allow(&manager, driver_number(d, "StopTimeout"));
-    if (holds_find(d->holds, HOLD_UNDO, NULL) && undo(d, false) != DRIVER_DONE)
+    if (has_own_undo(d) && undo(d, false) != DRIVER_DONE)
         driver_log("%s", manager.error);
+    if (holds_find(d->holds, HOLD_UNDO, NULL) && read_unit(d, &s) == 0)
+        companions_stop(d, &manager);
 }
 
 int main(int argc, char **argv)
 {
     static const struct driver_ops ops = {
         .online = systemd_online,
-        .find = systemd_look,
+        .find = systemd_find,
+        .could_start = systemd_could_start,
         .offline = systemd_offline,
         .check = systemd_check,
         .wake = systemd_wake,

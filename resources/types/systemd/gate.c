@@ -1,15 +1,17 @@
 #include "resources/types/systemd/gate.h"
 
+#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/file.h>
 #include <sys/stat.h>
-#include <systemd/sd-login.h>
 #include <unistd.h>
 
 #include "resources/driver/secrets.h"
+#include "resources/types/systemd/handover.h"
+#include "resources/types/systemd/runtime_file.h"
 
 #define PERMITS "/run/holdfast-permits"
 #define DROP_IN "zz-holdfast.conf" /* Drop-ins apply in the order of their names. */
@@ -21,54 +23,34 @@ static const char *permit_path(struct driver *d, const char *unit, const char *e
 
 static const char *drop_in_folder(const char *unit, struct arena *a)
 {
-    return arena_printf(a, "/run/systemd/system/%s.d", unit);
+    return arena_printf(a, RUNTIME_UNITS "/%s.d", unit);
 }
 
-const char *gate_node_unit(struct arena *a)
+static const char *drop_in_path(const char *unit, struct arena *a)
 {
-    const char *name = "";
-    char *unit = NULL;
-
-    if (sd_pid_get_unit(0, &unit) >= 0 && strcmp(strrchr(unit, '.'), ".service") == 0)
-        name = arena_printf(a, "%s", unit);
-    free(unit);
-    return name;
+    return arena_printf(a, "%s/" DROP_IN, drop_in_folder(unit, a));
 }
 
+static int lock_file(const char *path)
+{
+    if (mkdir(PERMITS, 0755) != 0 && errno != EEXIST)
+        return -1;
+    int fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
+    if (fd < 0 || flock(fd, LOCK_EX | LOCK_NB) == 0)
+        return fd;
+    close(fd);
+    return -1;
+}
+
+/* The descriptor stays open until the process ends. */
 bool gate_reserve(struct driver *d, const char *unit)
 {
-    int fd;
-
-    if (mkdir(PERMITS, 0755) != 0 && errno != EEXIST)
-        return false;
-    fd = open(permit_path(d, unit, "lock"), O_RDWR | O_CREAT | O_CLOEXEC, 0600);
-    if (fd < 0)
-        return false;
-    if (flock(fd, LOCK_EX | LOCK_NB) == 0)
-        return true; /* The descriptor stays open until the process ends. */
-    close(fd);
-    return false;
+    return lock_file(permit_path(d, unit, "lock")) >= 0;
 }
 
-static bool file_has(const char *path, const char *text, struct arena *a)
+int gate_lock_start(struct driver *d, const char *unit)
 {
-    char *found = arena_alloc(a, strlen(text) + 1);
-    int fd = open(path, O_RDONLY | O_CLOEXEC);
-    ssize_t len = fd < 0 ? -1 : read(fd, found, strlen(text) + 1);
-
-    if (fd >= 0)
-        close(fd);
-    return len == (ssize_t)strlen(text) && memcmp(found, text, (size_t)len) == 0;
-}
-
-static bool file_write(const char *path, const char *text)
-{
-    int fd = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0644);
-    bool written = fd >= 0 && dprintf(fd, "%s", text) == (int)strlen(text);
-
-    if (fd >= 0)
-        close(fd);
-    return written;
+    return lock_file(permit_path(d, unit, "starting"));
 }
 
 /* Get the lines that have systemd copy the secrets into the unit's own $CREDENTIALS_DIRECTORY. */
@@ -85,12 +67,11 @@ static const char *credential_lines(struct driver *d)
     return lines;
 }
 
-bool gate_install(struct driver *d, const char *unit)
+/* With the session class "none", pam_systemd leaves su, runuser and sudo in the unit's cgroup. A
+ * logind that does not know the class refuses the session, with the same effect. */
+static bool install(struct driver *d, const char *unit, enum gate_drop_in kind)
 {
-    const char *folder = drop_in_folder(unit, &d->call);
-    const char *path = arena_printf(&d->call, "%s/" DROP_IN, folder);
-    const char *draft = arena_printf(&d->call, "%s.new", path);
-    /* Before= has systemd stop Holdfast first at a shutdown, and Holdfast then moves the group. */
+    const char *path = drop_in_path(unit, &d->call);
     const char *text =
         arena_printf(&d->call,
                      "# Holdfast starts and stops this unit: see `holdfast resource list`.\n"
@@ -99,20 +80,47 @@ bool gate_install(struct driver *d, const char *unit)
                      "AssertPathExists=" PERMITS "/%%n.start\n"
                      "Before=%s\n"
                      "[Service]\n"
+                     "Environment=XDG_SESSION_CLASS=none\n"
                      "Restart=no\n"
                      "RestartForceExitStatus=\n"
                      "StandardInput=file:" PERMITS "/%%n.exec\n%s",
-                     gate_node_unit(&d->call), credential_lines(d));
+                     handover_unit(&d->call), kind == GATE_OWN ? credential_lines(d) : "");
 
-    if (file_has(path, text, &d->call))
+    if (kind == GATE_ANY && access(path, F_OK) == 0)
         return true;
-    return (mkdir(folder, 0755) == 0 || errno == EEXIST) && file_write(draft, text) &&
-           rename(draft, path) == 0;
+    return (mkdir(drop_in_folder(unit, &d->call), 0755) == 0 || errno == EEXIST) &&
+           runtime_file_write(path, text, &d->call);
+}
+
+int gate_load(struct driver *d, struct manager *m, struct service *s, enum gate_drop_in kind)
+{
+    const char *unit = s->id;
+    int rc = handover_arm(m, &d->call);
+
+    if (rc < 0)
+        return rc;
+    if (!install(d, unit, kind)) {
+        snprintf(m->error, sizeof m->error, "cannot write its drop-in: %s", strerror(errno));
+        return -EIO;
+    }
+    /* systemd forgets a stopped unit that nothing refers to, and then reads its files again. */
+    rc = service_read(m, unit, &d->call, s);
+    if (rc < 0 || (!s->need_daemon_reload && gate_is_loaded(s, &d->call)))
+        return rc;
+    driver_log("having systemd reload its units, for the drop-in of %s", unit);
+    rc = manager_order(m, "Reload", "");
+    return rc < 0 ? rc : service_read(m, unit, &d->call, s);
+}
+
+bool gate_remove(struct driver *d, const char *unit)
+{
+    unlink(permit_path(d, unit, "exec"));
+    return unlink(drop_in_path(unit, &d->call)) == 0;
 }
 
 bool gate_is_loaded(const struct service *s, struct arena *a)
 {
-    const char *path = arena_printf(a, "%s/" DROP_IN, drop_in_folder(s->id, a));
+    const char *path = drop_in_path(s->id, a);
 
     for (const char **loaded = s->drop_in_paths; *loaded != NULL; loaded++)
         if (strcmp(*loaded, path) == 0)
@@ -128,20 +136,86 @@ static bool hold_permit(struct driver *d, const char *path)
     return holds_take(d->holds, &hold);
 }
 
+/* Get where a link leads; "" if `path` is no link. */
+static const char *link_target(const char *path, struct arena *a)
+{
+    char target[HOLD_PATH_BYTES];
+    ssize_t len = readlink(path, target, sizeof target);
+
+    return len > 0 ? arena_strndup(a, target, (size_t)len) : "";
+}
+
+/* Replace `path` atomically: a running unit may open it at any moment. */
+static bool set_link(const char *path, const char *target, struct arena *a)
+{
+    const char *draft = arena_printf(a, "%s.%d", path, (int)getpid());
+
+    if (strcmp(link_target(path, a), target) == 0)
+        return true;
+    unlink(draft);
+    return symlink(target, draft) == 0 && rename(draft, path) == 0;
+}
+
+/* List the units whose file with `ending` is a link to that of `unit`. */
+static const char **linked_to(struct driver *d, const char *unit, const char *ending)
+{
+    const char *own = permit_path(d, unit, ending);
+    struct dirent **entries = NULL;
+    int count = scandir(PERMITS, &entries, NULL, NULL);
+    const char **units = arena_alloc(&d->call, (count > 0 ? (size_t)count + 1 : 1) * sizeof *units);
+
+    for (int i = 0, found = 0; i < count; i++) {
+        const char *name = entries[i]->d_name, *dot = strrchr(name, '.');
+
+        if (dot != NULL && strcmp(dot + 1, ending) == 0 &&
+            strcmp(link_target(arena_printf(&d->call, PERMITS "/%s", name), &d->call), own) == 0)
+            units[found++] = arena_strndup(&d->call, name, (size_t)(dot - name));
+        free(entries[i]);
+    }
+    free(entries);
+    return units;
+}
+
 bool gate_open(struct driver *d, const char *unit)
 {
     const char *start = permit_path(d, unit, "start");
 
+    /* A start that was killed has left its loans, which must not come back into force. */
+    if (access(start, F_OK) != 0)
+        gate_close(d, unit);
     return hold_permit(d, start) && hold_permit(d, permit_path(d, unit, "exec")) &&
-           gate_allow_commands(d, unit) && file_write(start, "");
+           gate_allow_commands(d, unit) && set_link(start, "/dev/null", &d->call);
 }
 
 bool gate_close(struct driver *d, const char *unit)
 {
+    for (const char **borrower = linked_to(d, unit, "start"); *borrower != NULL; borrower++)
+        unlink(permit_path(d, *borrower, "start"));
     return unlink(permit_path(d, unit, "start")) == 0 || errno == ENOENT;
 }
 
 bool gate_allow_commands(struct driver *d, const char *unit)
 {
-    return symlink("/dev/null", permit_path(d, unit, "exec")) == 0 || errno == EEXIST;
+    return set_link(permit_path(d, unit, "exec"), "/dev/null", &d->call);
+}
+
+bool gate_lend(struct driver *d, const char *unit, const char *borrower)
+{
+    return set_link(permit_path(d, borrower, "exec"), permit_path(d, unit, "exec"), &d->call) &&
+           set_link(permit_path(d, borrower, "start"), permit_path(d, unit, "start"), &d->call);
+}
+
+bool gate_end_loan(struct driver *d, const char *borrower)
+{
+    return !gate_is_lent(d, borrower) || unlink(permit_path(d, borrower, "exec")) == 0;
+}
+
+bool gate_is_lent(struct driver *d, const char *borrower)
+{
+    return strstr(link_target(permit_path(d, borrower, "exec"), &d->call), PERMITS) != NULL;
+}
+
+const char **gate_borrowers(struct driver *d, const char *unit)
+{
+    return linked_to(d, unit, "exec");
 }

@@ -1,4 +1,5 @@
-/* Keeps systemd from starting a unit except while a driver waits for that start.
+/* Keeps systemd from starting a unit except while a driver waits for that start, or the
+ * resource is in maintenance.
  *
  * A drop-in in /run turns Restart= off, and ties the unit to two files in /run/holdfast-permits:
  *
@@ -20,13 +21,22 @@
 #include "resources/driver/driver.h"
 #include "resources/types/systemd/service.h"
 
-/* Get the service that Holdfast itself runs in; "" if it runs in none. */
-const char *gate_node_unit(struct arena *a);
 /* Reserve the unit for this process. Fails with EWOULDBLOCK if another resource has it. */
 bool gate_reserve(struct driver *d, const char *unit);
+/* Keep other drivers from starting the unit until the returned descriptor is closed. Returns -1
+ * with EWOULDBLOCK while another one does so. */
+int gate_lock_start(struct driver *d, const char *unit);
 
-/* Write the drop-in, unless it is there already. */
-bool gate_install(struct driver *d, const char *unit);
+enum gate_drop_in {
+    GATE_OWN,   /* With the driver's Secrets. */
+    GATE_PLAIN, /* For another resource, which has no Secrets. */
+    GATE_ANY,   /* For another resource; a drop-in that is there stays. */
+};
+/* Write the drop-in, have systemd load it if need be, and read `s` again. Returns as
+ * manager_call(). */
+int gate_load(struct driver *d, struct manager *m, struct service *s, enum gate_drop_in kind);
+/* Remove the drop-in. The caller has systemd reload. */
+bool gate_remove(struct driver *d, const char *unit);
 /* Return whether systemd has loaded the drop-in. */
 bool gate_is_loaded(const struct service *s, struct arena *a);
 
@@ -34,7 +44,16 @@ bool gate_is_loaded(const struct service *s, struct arena *a);
 bool gate_open(struct driver *d, const char *unit);
 /* Refuse further start jobs. Once the unit is then seen to be up, drop the HOLD_PERMITs. */
 bool gate_close(struct driver *d, const char *unit);
-/* Let the unit run commands. Only for a unit that is up. */
+/* Let the unit run commands. Only for a unit that is up. Ends a loan. */
 bool gate_allow_commands(struct driver *d, const char *unit);
+
+/* Make the files of `borrower` links to those of `unit`, so that both gates close together. */
+bool gate_lend(struct driver *d, const char *unit, const char *borrower);
+/* Take the permit back from a unit that is down. */
+bool gate_end_loan(struct driver *d, const char *borrower);
+/* Return whether the unit runs its commands by the permit of another unit. */
+bool gate_is_lent(struct driver *d, const char *borrower);
+/* List the units that run their commands by the permit of `unit`; NULL after the last. */
+const char **gate_borrowers(struct driver *d, const char *unit);
 
 #endif

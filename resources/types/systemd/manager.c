@@ -27,7 +27,7 @@ static void disconnect(struct manager *m)
 {
     driver_unwatch(m->socket);
     m->bus = sd_bus_close_unref(m->bus);
-    m->changed = true; /* Signals may be lost. */
+    m->changed = m->scope_changed = true; /* Signals may be lost. */
 }
 
 static void hear(struct manager *m, sd_bus_message *signal)
@@ -37,8 +37,11 @@ static void hear(struct manager *m, sd_bus_message *signal)
     uint32_t id;
 
     if (sd_bus_message_is_signal(signal, MANAGER_INTERFACE, "JobRemoved") > 0) {
-        if (sd_bus_message_read(signal, "uoss", &id, &job, &unit, &result) > 0 &&
-            strcmp(unit, m->unit) == 0) {
+        if (sd_bus_message_read(signal, "uoss", &id, &job, &unit, &result) <= 0)
+            return;
+        if (strstr(unit, ".scope") != NULL)
+            m->changed = m->scope_changed = true;
+        if (strcmp(unit, m->unit) == 0) {
             snprintf(m->job_result, sizeof m->job_result, "%s", result);
             m->changed = true;
         }

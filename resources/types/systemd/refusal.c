@@ -1,7 +1,11 @@
 #include "resources/types/systemd/refusal.h"
 
+#include <limits.h>
+#include <unistd.h>
+
 #include "base/error.h"
 #include "resources/types/systemd/gate.h"
+#include "resources/types/systemd/handover.h"
 
 /* Get why no node can run the unit as a resource; NULL if nothing speaks against it. */
 static const char *fault_of_kind(struct driver *d, const struct service *s)
@@ -12,7 +16,7 @@ static const char *fault_of_kind(struct driver *d, const struct service *s)
     if (kind == NULL || strcmp(kind, ".service") != 0)
         return "is no service, so it cannot be ended without systemd: name the service behind it, "
                "or use the type File System for a mount";
-    if (strcmp(s->id, gate_node_unit(&d->call)) == 0)
+    if (strcmp(s->id, handover_node_unit(&d->call)) == 0)
         return "is Holdfast itself";
     if (oneshot && !service_has_stop_command(s) && s->consists_of[0] != NULL)
         return arena_printf(&d->call, "only stands for other units: name one of those, such as %s",
@@ -79,28 +83,22 @@ static int find_starter(struct driver *d, struct manager *m, const struct servic
     return rc;
 }
 
-enum driver_outcome refusal_check(struct driver *d, struct manager *m, const struct service *s)
-{
-    const uint32_t code = ERROR_CLUSTER_RESOURCE_CONFIGURATION_ERROR;
-    /* A refused unit that runs is left alone, so no other node may start it. */
-    enum driver_outcome here = service_is_down(s) ? DRIVER_NOT_HERE : DRIVER_NOWHERE;
-    struct starter starter;
-    const char *fault;
+static const uint32_t code = ERROR_CLUSTER_RESOURCE_CONFIGURATION_ERROR;
 
+static enum driver_outcome refuse_unloaded(const struct service *s, enum driver_outcome here)
+{
     if (strcmp(s->load_state, "not-found") == 0)
         return driver_say(here, ERROR_FILE_NOT_FOUND,
                           "this node has no unit %s: install it, or correct ServiceName", s->id);
     if (strcmp(s->load_state, "masked") == 0)
         return driver_say(here, code, "%s is masked: run `systemctl unmask %s`", s->id, s->id);
-    if (strcmp(s->load_state, "loaded") != 0)
-        return driver_say(here, code, "systemd cannot load %s (%s): see `systemctl status %s`",
-                          s->id, s->load_state, s->id);
-    fault = fault_of_kind(d, s);
-    if (fault != NULL)
-        return driver_say(DRIVER_NOWHERE, code, "%s %s", s->id, fault);
-    if (find_starter(d, m, s, &starter) < 0)
-        return driver_fail(ERROR_SERVICE_REQUEST_TIMEOUT, "cannot check what else starts %s: %s",
-                           s->id, m->error);
+    return driver_say(here, code, "systemd cannot load %s (%s): see `systemctl status %s`", s->id,
+                      s->load_state, s->id);
+}
+
+static enum driver_outcome check_starter(const struct service *s, struct starter starter,
+                                         enum driver_outcome here)
+{
     if (starter.unit != NULL && starter.is_enabled)
         return driver_say(here, code,
                           "after a boot %s would run beside the cluster's copy, because %s is "
@@ -113,4 +111,43 @@ enum driver_outcome refusal_check(struct driver *d, struct manager *m, const str
                           "that link on every node",
                           s->id, starter.unit, s->id);
     return DRIVER_DONE;
+}
+
+enum driver_outcome refusal_check(struct driver *d, struct manager *m, const struct service *s)
+{
+    /* A refused unit that runs is left alone, so no other node may start it. */
+    enum driver_outcome here = service_is_down(s) ? DRIVER_NOT_HERE : DRIVER_NOWHERE;
+    struct starter starter;
+
+    if (strcmp(s->load_state, "loaded") != 0)
+        return refuse_unloaded(s, here);
+    const char *fault = fault_of_kind(d, s);
+    if (fault != NULL)
+        return driver_say(DRIVER_NOWHERE, code, "%s %s", s->id, fault);
+    if (find_starter(d, m, s, &starter) < 0)
+        return driver_fail(ERROR_SERVICE_REQUEST_TIMEOUT, "cannot check what else starts %s: %s",
+                           s->id, m->error);
+    return check_starter(s, starter, here);
+}
+
+/* Return whether the unit's file is a link to storage that the group brings along. */
+static bool comes_with_group(struct driver *d, const char *unit)
+{
+    char target[PATH_MAX] = "";
+    const char *link = arena_printf(&d->call, "/etc/systemd/system/%s", unit);
+
+    return readlink(link, target, sizeof target - 1) > 0 && driver_may_be_provided(d, target);
+}
+
+enum driver_outcome refusal_foresee(struct driver *d, struct manager *m, const struct service *s)
+{
+    struct starter starter;
+
+    if (strcmp(s->load_state, "not-found") == 0 && comes_with_group(d, s->id))
+        return DRIVER_DONE;
+    if (strcmp(s->load_state, "loaded") != 0)
+        return refuse_unloaded(s, DRIVER_NOT_HERE);
+    if (find_starter(d, m, s, &starter) < 0)
+        return DRIVER_DONE;
+    return check_starter(s, starter, DRIVER_NOT_HERE);
 }

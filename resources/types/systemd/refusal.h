@@ -8,5 +8,7 @@
 /* Return DRIVER_DONE if the unit may be started or taken over; otherwise say why not. Changes
  * nothing. */
 enum driver_outcome refusal_check(struct driver *d, struct manager *m, const struct service *s);
+/* For could_start(): say what refusal_check() would hold against this node. */
+enum driver_outcome refusal_foresee(struct driver *d, struct manager *m, const struct service *s);
 
 #endif

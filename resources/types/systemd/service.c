@@ -26,6 +26,13 @@ static const struct field {
     {"PAMName", "s", AT(pam_name)},
     {"DropInPaths", "as", AT(drop_in_paths)},
     {"ConsistsOf", "as", AT(consists_of)},
+    {"Names", "as", AT(names)},
+    {"Before", "as", AT(before)},
+    {"Requires", "as", AT(required)},
+    {"BindsTo", "as", AT(binds_to)},
+    {"Wants", "as", AT(wants)},
+    {"Upholds", "as", AT(upholds)},
+    {"PartOf", "as", AT(part_of)},
     {"TriggeredBy", "as", AT(triggered_by)},
     {"WantedBy", "as", AT(wanted_by)},
     {"RequiredBy", "as", AT(required_by)},
@@ -33,6 +40,8 @@ static const struct field {
     {"UpheldBy", "as", AT(upheld_by)},
     {"Job", "(uo)", AT(job)},
     {"MainPID", "u", AT(main_pid)},
+    {"ControlPID", "u", AT(control_pid)},
+    {"InvocationID", "ay", AT(invocation_id)},
     {"ExecMainCode", "i", AT(main_code)},
     {"ExecMainStatus", "i", AT(main_status)},
     {"InactiveExitTimestampMonotonic", "t", AT(inactive_exit_us)},
@@ -45,6 +54,35 @@ static const struct field {
     {"TimeoutStopUSec", "t", AT(timeout_stop_us)},
     {NULL, NULL, 0},
 };
+
+const char *service_full_name(const char *name, struct arena *a)
+{
+    static const char endings[] = " .service .socket .target .device .mount .automount .swap "
+                                  ".timer .path .slice .scope ";
+    const char *dot = strrchr(name, '.');
+
+    if (dot != NULL && strstr(endings, arena_printf(a, " %s ", dot)) != NULL)
+        return name;
+    return arena_printf(a, "%s.service", name);
+}
+
+bool service_is_named(const char *name, const char *ending)
+{
+    const char *dot = strrchr(name, '.');
+
+    return dot != NULL && strcmp(dot, ending) == 0;
+}
+
+static int read_id(sd_bus_message *reply, sd_id128_t *id)
+{
+    const void *bytes;
+    size_t len = 0;
+    int rc = sd_bus_message_read_array(reply, 'y', &bytes, &len);
+
+    if (rc >= 0 && len == sizeof *id)
+        memcpy(id, bytes, len);
+    return rc;
+}
 
 static int read_texts(sd_bus_message *reply, struct arena *a, const char ***ret)
 {
@@ -96,6 +134,8 @@ static int read_value(sd_bus_message *reply, const char *signature, struct arena
 
     if (strcmp(signature, "as") == 0)
         return read_texts(reply, a, to);
+    if (strcmp(signature, "ay") == 0)
+        return read_id(reply, to);
     if (strcmp(signature, COMMANDS) == 0)
         return read_commands(reply, to);
     if (strcmp(signature, "s") != 0) /* A number; of a job, its path is passed over. */

@@ -15,16 +15,23 @@ struct service {
     const char *id; /* The unit's real name, also if it was asked for by an alias. */
     const char *load_state, *active_state, *sub_state, *unit_file_state, *result;
     const char *type, *slice, *control_group, *standard_input, *pam_name;
-    const char **drop_in_paths, **consists_of;
+    const char **names, **before, **drop_in_paths, **consists_of;
+    const char **required, **binds_to, **wants, **upholds, **part_of; /* `required`: Requires. */
     const char **triggered_by, **wanted_by, **required_by, **bound_by, **upheld_by;
     uint32_t job; /* 0: none. */
-    uint32_t main_pid;
+    uint32_t main_pid, control_pid;
+    sd_id128_t invocation_id;
     int32_t main_code, main_status; /* As si_code and si_status of waitid(2). */
     int32_t kill_signal;
     uint64_t inactive_exit_us, active_enter_us, timeout_stop_us;
     int remain_after_exit, need_daemon_reload;
     struct service_commands exec_stop, exec_stop_post;
 };
+
+/* Get `name` with its ending, as systemctl would complete it. */
+const char *service_full_name(const char *name, struct arena *a);
+/* Return whether a unit's name has an ending such as ".scope". */
+bool service_is_named(const char *name, const char *ending);
 
 /* Read the unit `name`; texts are in `a`. Returns as manager_call(). A unit that does not exist is
  * no error: see `load_state`. */

@@ -69,26 +69,72 @@ static const char *predict(const char *root, const struct service *s, struct are
     return below(path, s->id, a);
 }
 
-bool unit_cgroup_hold(struct driver *d, const struct service *s)
+const char *unit_cgroup_top(struct arena *a)
+{
+    return mount_point(root_slice(a), a);
+}
+
+bool unit_cgroup_hold_path(struct driver *d, const char *path, enum cgroup_role role)
 {
     struct hold hold = {.kind = HOLD_CGROUP};
+
+    hold.cgroup.note = role;
+    errno = ENAMETOOLONG;
+    return snprintf(hold.path, sizeof hold.path, "%s", path) < (int)sizeof hold.path &&
+           holds_take(d->holds, &hold);
+}
+
+bool unit_cgroup_hold(struct driver *d, const struct service *s, enum cgroup_role role)
+{
     const char *root = root_slice(&d->call), *top = mount_point(root, &d->call);
     const char *path = s->control_group[0] != '\0' ? s->control_group : predict(root, s, &d->call);
 
-    errno = top == NULL ? ENOTSUP : ENAMETOOLONG;
-    return top != NULL &&
-           snprintf(hold.path, sizeof hold.path, "%s%s", top, path) < (int)sizeof hold.path &&
-           holds_take(d->holds, &hold);
+    errno = ENOTSUP;
+    return top != NULL && unit_cgroup_hold_path(d, arena_printf(&d->call, "%s%s", top, path), role);
+}
+
+bool unit_cgroup_next(struct driver *d, enum cgroup_role role, unsigned *cursor, struct hold *ret)
+{
+    while (holds_next(d->holds, HOLD_CGROUP, cursor, ret))
+        if (ret->cgroup.note == role)
+            return true;
+    return false;
+}
+
+const char *unit_cgroup_unit(const struct hold *hold)
+{
+    const char *name = strrchr(hold->path, '/') + 1;
+
+    return name[0] == '_' ? name + 1 : name;
+}
+
+bool unit_cgroup_covers(struct driver *d, const char *path)
+{
+    struct hold hold;
+
+    for (unsigned at = 0; holds_next(d->holds, HOLD_CGROUP, &at, &hold);) {
+        size_t len = strlen(hold.path);
+
+        if (strncmp(path, hold.path, len) == 0 && (path[len] == '\0' || path[len] == '/'))
+            return true;
+    }
+    return false;
+}
+
+static bool is_empty(const char *cgroup, struct arena *a)
+{
+    const char *path = arena_printf(a, "%s/cgroup.events", cgroup);
+    const char *populated = line_after(path, "populated ", a);
+
+    return populated != NULL ? strcmp(populated, "0") == 0 : access(path, F_OK) != 0;
 }
 
 bool unit_cgroup_is_empty(struct driver *d)
 {
     struct hold hold;
-    const char *path, *populated;
 
-    if (!holds_find(d->holds, HOLD_CGROUP, &hold))
-        return true;
-    path = arena_printf(&d->call, "%s/cgroup.events", hold.path);
-    populated = line_after(path, "populated ", &d->call);
-    return populated != NULL ? strcmp(populated, "0") == 0 : access(path, F_OK) != 0;
+    for (unsigned at = 0; holds_next(d->holds, HOLD_CGROUP, &at, &hold);)
+        if (hold.cgroup.note != CGROUP_OF_COMPANION && !is_empty(hold.path, &d->call))
+            return false;
+    return true;
 }

@@ -1,0 +1,156 @@
+#include "resources/types/systemd/strays.h"
+
+#include <errno.h>
+#include <glob.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+#include "resources/run/cgroup.h"
+#include "resources/run/hold_process.h"
+#include "resources/run/tree.h"
+#include "resources/types/systemd/unit_cgroup.h"
+
+struct search {
+    struct driver *driver;
+    struct manager *manager;
+    const struct service *unit;
+    const char *top; /* Where the cgroups are mounted. */
+    pid_t unheld;
+};
+
+/* Free the slots of strays that have exited. */
+static void drop_exited(struct driver *d)
+{
+    struct hold hold;
+
+    for (unsigned at = 0; unit_cgroup_next(d, CGROUP_OF_STRAYS, &at, &hold);)
+        if (access(hold.path, F_OK) != 0 && errno == ENOENT)
+            holds_drop_one(d->holds, &hold);
+    for (unsigned at = 0; holds_next(d->holds, HOLD_PROCESS, &at, &hold);) {
+        int fd = hold_process_open(&hold);
+
+        if (fd >= 0)
+            close(fd);
+        else if (errno == ESRCH)
+            holds_drop_one(d->holds, &hold);
+    }
+}
+
+/* Get the scope around the cgroup `path`, if it was made after the unit began to start; else NULL.
+ * An older one may be an administrator's login, from which a daemon was started. */
+static const char *new_scope(struct search *s, const char *path)
+{
+    struct arena *a = &s->driver->call;
+    const char *end = strstr(path + strlen(s->top), ".scope");
+    struct service scope;
+
+    if (end == NULL)
+        return NULL;
+    path = arena_strndup(a, path, (size_t)(end - path) + strcspn(end, "/"));
+    if (service_read(s->manager, strrchr(path, '/') + 1, a, &scope) < 0) {
+        s->manager->scope_changed = true; /* The next look tries again. */
+        return NULL;
+    }
+    return scope.inactive_exit_us > s->unit->inactive_exit_us ? path : NULL;
+}
+
+static void hold_if_stray(struct search *s, pid_t pid)
+{
+    struct driver *d = s->driver;
+    char *cgroup = cgroup_path_of(pid);
+    struct hold hold;
+
+    if (cgroup == NULL)
+        return;
+    const char *path = arena_printf(&d->call, "%s%s", s->top, cgroup);
+    free(cgroup);
+    if (unit_cgroup_covers(d, path))
+        return;
+    const char *scope = new_scope(s, path);
+    if (scope != NULL && unit_cgroup_hold_path(d, scope, CGROUP_OF_STRAYS))
+        driver_log("process %d has left the unit's cgroup for %s, which will be killed with it",
+                   (int)pid, strrchr(scope, '/') + 1);
+    else if (hold_process_init(&hold, pid) && !holds_take(d->holds, &hold))
+        s->unheld = pid;
+}
+
+static void search_below(struct search *s, pid_t root)
+{
+    struct tree tree = {0};
+
+    if (root <= 1)
+        return;
+    hold_if_stray(s, root);
+    tree_find(&tree, root, NULL, 0);
+    for (size_t i = 0; i < tree.count; i++)
+        if (tree.processes[i].below)
+            hold_if_stray(s, tree.processes[i].pid);
+    tree_release(&tree);
+}
+
+static bool has_variable(pid_t pid, const char *variable, struct arena *a)
+{
+    FILE *file = fopen(arena_printf(a, "/proc/%d/environ", (int)pid), "re");
+    char *entry = NULL;
+    size_t size = 0;
+    bool found = false;
+
+    if (file == NULL)
+        return false;
+    while (!found && getdelim(&entry, &size, '\0', file) > 0)
+        found = strcmp(entry, variable) == 0;
+    free(entry);
+    fclose(file);
+    return found;
+}
+
+/* Search below each child of systemd in `cgroup` that has `variable`; NULL: below all of them. */
+static void search_cgroup(struct search *s, const char *cgroup, const char *variable)
+{
+    struct arena *a = &s->driver->call;
+    FILE *file = fopen(arena_printf(a, "%s/cgroup.procs", cgroup), "re");
+    char line[32];
+
+    if (file == NULL)
+        return;
+    while (fgets(line, sizeof line, file) != NULL) {
+        pid_t pid = (pid_t)strtol(line, NULL, 10);
+
+        if (pid != (pid_t)s->unit->main_pid && tree_parent(pid) == 1 &&
+            (variable == NULL || has_variable(pid, variable, a)))
+            search_below(s, pid);
+    }
+    fclose(file);
+}
+
+static void search_sessions(struct search *s)
+{
+    struct arena *a = &s->driver->call;
+    const char *variable = arena_printf(a, "INVOCATION_ID=" SD_ID128_FORMAT_STR,
+                                        SD_ID128_FORMAT_VAL(s->unit->invocation_id));
+    glob_t found;
+
+    if (glob(arena_printf(a, "%s/user.slice/*/session-*.scope", s->top), 0, NULL, &found) != 0)
+        return;
+    for (size_t i = 0; i < found.gl_pathc; i++)
+        search_cgroup(s, found.gl_pathv[i], variable);
+    globfree(&found);
+}
+
+pid_t strays_hold(struct driver *d, struct manager *m, const struct service *s, bool orphans)
+{
+    struct search search = {.driver = d, .manager = m, .unit = s, .top = unit_cgroup_top(&d->call)};
+    struct hold own;
+
+    if (search.top == NULL)
+        return 0;
+    drop_exited(d);
+    search_below(&search, (pid_t)s->control_pid);
+    search_below(&search, (pid_t)s->main_pid);
+    for (unsigned at = 0; unit_cgroup_next(d, CGROUP_OF_UNIT, &at, &own);)
+        search_cgroup(&search, own.path, NULL);
+    if (orphans)
+        search_sessions(&search);
+    return search.unheld;
+}

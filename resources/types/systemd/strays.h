@@ -1,0 +1,16 @@
+/* Holds the processes of a unit that have left its cgroup, so that they are killed with the unit.
+ *
+ * The drop-in (gate.h) keeps su and its like from opening a session. That fails if the environment
+ * was cleared or a setuid program ignores it, and comes too late for a unit that is taken over.
+ * Programs such as `systemd-run --scope` and Podman ask for a scope themselves. */
+#ifndef HOLDFAST_RESOURCES_SYSTEMD_STRAYS_H
+#define HOLDFAST_RESOURCES_SYSTEMD_STRAYS_H
+
+#include "resources/driver/driver.h"
+#include "resources/types/systemd/service.h"
+
+/* Look at the descendants of the unit's processes. With `orphans`, also look through all sessions
+ * for processes with the unit's INVOCATION_ID. Returns a process that could not be held, or 0. */
+pid_t strays_hold(struct driver *d, struct manager *m, const struct service *s, bool orphans);
+
+#endif
