@@ -38,7 +38,8 @@ void driven_call_next(struct handler *h)
 {
     if (driven_is_over(h) || !h->ready || h->call.verb != 0 || next_verb(h) == 0)
         return;
-    h->call = (struct driver_call){next_verb(h), h->call.number + 1, h->order, h->context->unwatched};
+    h->call =
+        (struct driver_call){next_verb(h), h->call.number + 1, h->order, h->context->unwatched};
     h->text[0] = '\0';
     h->heard = 0;
     /* If the call is lost, the driver is silent, and is replaced. */
