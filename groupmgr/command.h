@@ -92,6 +92,8 @@ enum report_event {
     /* Since EARLY_RETRY_LEVEL. What the resource lacked on the reporting node is there now. Any
      * node may say so, once for each such change; `operation` is ignored. */
     REPORT_STARTABLE,
+    /* Since NOTICE_LEVEL: `text` is the resource's notice, or NULL. With a code it is a warning. */
+    REPORT_NOTICE,
     REPORT_EVENT_END
 };
 
@@ -100,6 +102,7 @@ enum report_event {
 enum { EARLY_RETRY_LEVEL = 4 };
 
 enum { OUTCOMES_LEVEL = 3 }; /* Builds that know only earlier levels cannot read these reports. */
+enum { NOTICE_LEVEL = 4 };
 
 /* The code of a REPORT_ONLINE that says only that the service was started: it cannot tell when it
  * is ready. Any other code of that report says that the resource has lost the state that it was to

@@ -322,6 +322,8 @@ struct resource {
     uint32_t status_code;        /* Result of the last operation: 0 or why it failed. */
     const char *status_text;     /* The handler's words; may be NULL. */
     char *obstacle;              /* Reason why the resource cannot end yet; NULL: none. */
+    char *notice;                /* What its handler says about it while it runs; NULL: nothing. */
+    bool notice_warns;           /* The notice needs attention. */
     struct resource **providers; /* Resources that it depends on, each once. */
     unsigned provider_count;
     uint32_t *expression; /* Over `providers`; NULL: all of them. */

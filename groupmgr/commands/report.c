@@ -104,6 +104,18 @@ static void report_obstacle(struct cluster *c, struct resource_record *r, const 
         resource_note(c, r, CAUSE_END_HELD_UP);
 }
 
+static void report_notice(struct cluster *c, struct resource_record *r, const struct report *report)
+{
+    char buf[REPORT_TEXT_BYTES_MAX + 1];
+
+    if (c->level < NOTICE_LEVEL || !resource_runs(r))
+        return;
+    free(r->resource.notice);
+    r->resource.notice = xstrdup(report_text(report, buf));
+    r->resource.notice_warns = report->text != NULL && report->code != 0;
+    digest_touch(c, &r->tracked);
+}
+
 static void report_outcome(struct cluster *c, struct resource_record *r,
                            const struct report *report)
 {
@@ -160,6 +172,9 @@ static void report_count(struct cluster *c, struct resource_record *r, const str
     case REPORT_ENDED:
     case REPORT_OBSTACLE:
         report_outcome(c, r, report);
+        break;
+    case REPORT_NOTICE:
+        report_notice(c, r, report);
         break;
     case REPORT_STARTABLE:
     case REPORT_EVENT_END:

@@ -437,6 +437,7 @@ static void resource_free(struct cluster *c, struct resource_record *r)
     free(r->resource.type);
     resource_set_text(&r->resource, NULL);
     free(r->resource.obstacle);
+    free(r->resource.notice);
     free(r->former_claim);
     state_paths_forget(r);
     free(r->resource.providers);

@@ -237,6 +237,8 @@ static bool resource_read_life(struct field_reader *r, struct resource_record *r
     res->status_code = read_u32(r, "status_code");
     resource_set_text(res, read_str(r, "status_text"));
     res->obstacle = xstrdup(read_str(r, "obstacle"));
+    res->notice = xstrdup(read_str(r, "notice"));
+    res->notice_warns = read_bool(r, "notice_warns");
     record->former_claim = xstrdup(read_str(r, "former_claim"));
     state_paths_read(r, record);
     record->plan = (enum plan)read_uint(r, "plan", PLAN_CYCLE);

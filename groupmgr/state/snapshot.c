@@ -253,6 +253,8 @@ static void resource_fields(const void *object, struct field_writer *w)
     field_uint(w, "status_code", r->status_code);
     field_str(w, "status_text", r->status_text);
     field_str(w, "obstacle", r->obstacle);
+    field_str(w, "notice", r->notice);
+    field_bool(w, "notice_warns", r->notice_warns);
     field_str(w, "former_claim", record->former_claim);
     state_paths_write(record, w);
     field_uint(w, "plan", (uint64_t)record->plan);

@@ -199,7 +199,9 @@ static void resource_move(struct cluster *c, struct resource_record *r, enum res
         res->terminate = false;
         in_force_forget(res);
         free(res->obstacle);
-        res->obstacle = NULL;
+        free(res->notice);
+        res->obstacle = res->notice = NULL;
+        res->notice_warns = false;
     }
     state_paths_follow(c, r, from);
     /* A plan is done once its state is reached. */
