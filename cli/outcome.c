@@ -47,3 +47,13 @@ const char *text_obstacle_remedy(struct arena *a, const char *resource, const ch
                         "trying; if nothing helps, reboot %s",
                         resource, node, node);
 }
+
+const char *text_notice(struct arena *a, const struct value *resource)
+{
+    const struct value *notice = value_get_map(resource, "notice");
+
+    if (notice == NULL)
+        return "";
+    return arena_printf(a, "%s%s", value_is_true(notice, "warning") ? "warning: " : "",
+                        text_field(a, notice, "text"));
+}

@@ -57,6 +57,8 @@ const char *text_stayed(struct arena *a, const struct value *resource);
 bool outcome_has_ended(const struct value *resource);
 /* Get what an operator can do about `resource`, whose end on `node` waits for something. */
 const char *text_obstacle_remedy(struct arena *a, const char *resource, const char *node);
+/* Get the notice of a running resource, with "warning: " before a warning; "" if it has none. */
+const char *text_notice(struct arena *a, const struct value *resource);
 /* Get what is planned for a resource that failed: "starts again in 3.0 s, try 2 of 3"; "" if
  * nothing is planned. */
 const char *text_recovery(struct arena *a, const struct value *resource);

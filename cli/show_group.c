@@ -97,6 +97,9 @@ static const char *text_note(struct arena *a, const struct value *resource)
         note = arena_printf(a, "being ended: %s", text_field(a, resource, "obstacle"));
     else if (outcome_stayed(resource) != NULL)
         note = arena_printf(a, "could not be stopped: %s", note);
+    if (text_notice(a, resource)[0] != '\0')
+        note =
+            arena_printf(a, "%s%s%s", note, note[0] != '\0' ? "; " : "", text_notice(a, resource));
     for (size_t i = 0; i < sizeof flags / sizeof flags[0]; i++) {
         bool set = false;
         if (value_get_bool(resource, flags[i], &set) && set)

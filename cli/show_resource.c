@@ -29,10 +29,15 @@ static const char *text_lock(const struct value *resource)
 void show_resource_table(const struct cli *cli, struct arena *a, const struct value *resources)
 {
     static const struct column columns[] = {
-        {.title = "RESOURCE"}, {.title = "GROUP"},
-        {.title = "STATE"},    {.title = "OWNER"},
-        {.title = "TYPE"},     {.title = "NEEDS", .optional = true},
-        {.title = "SINCE"},    {.title = "LOCK", .optional = true},
+        {.title = "RESOURCE"},
+        {.title = "GROUP"},
+        {.title = "STATE"},
+        {.title = "OWNER"},
+        {.title = "TYPE"},
+        {.title = "NEEDS", .optional = true},
+        {.title = "SINCE"},
+        {.title = "LOCK", .optional = true},
+        {.title = "NOTE", .optional = true},
     };
     struct table t;
 
@@ -40,7 +45,7 @@ void show_resource_table(const struct cli *cli, struct arena *a, const struct va
         fputs("no resources yet\n", cli->io->out);
         return;
     }
-    table_init(&t, a, columns, 8);
+    table_init(&t, a, columns, sizeof columns / sizeof columns[0]);
     t.outdated = cli->outdated;
     for (uint32_t i = 0; i < resources->len; i++) {
         const struct value *r = &resources->items[i];
@@ -52,6 +57,7 @@ void show_resource_table(const struct cli *cli, struct arena *a, const struct va
         table_add(&t, text_needs(a, r));
         table_add(&t, text_age(cli, a, r));
         table_add(&t, text_lock(r));
+        table_add(&t, text_notice(a, r));
     }
     table_print(&t, cli);
     table_release(&t);
@@ -119,6 +125,8 @@ int run_resource_show(struct cli *cli)
         pairs_add(&t, "what helps",
                   text_obstacle_remedy(a, text_field(a, r, "name"), text_field(a, r, "owner")));
     }
+    if (text_notice(a, r)[0] != '\0')
+        pairs_add(&t, "notice", text_notice(a, r));
     if (value_get_map(r, "verdict") != NULL)
         pairs_add(&t, "verdict", text_field(a, value_get_map(r, "verdict"), "cause_text"));
     if (text_recovery(a, r)[0] != '\0')

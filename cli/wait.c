@@ -188,6 +188,19 @@ const char *wait_duration(const struct wait *w, struct arena *a)
                                              text_duration(a, clock_boot_ms() - w->watched_ms));
 }
 
+/* Print the notices of `object`, which is a group or a resource. */
+static void print_notices(const struct cli *cli, struct arena *a, const struct value *object)
+{
+    const struct value *resources = value_get_array(object, "resources");
+
+    for (uint32_t i = 0; i < (resources != NULL ? resources->len : 1); i++) {
+        const struct value *r = resources != NULL ? &resources->items[i] : object;
+
+        if (value_get_map(r, "notice") != NULL)
+            fprintf(cli->io->out, "  %s: %s\n", text_field(a, r, "name"), text_notice(a, r));
+    }
+}
+
 static int end_well(const struct wait *w, struct arena *a, const struct value *object)
 {
     const struct cli *cli = w->cli;
@@ -202,6 +215,7 @@ static int end_well(const struct wait *w, struct arena *a, const struct value *o
     }
     fprintf(cli->io->out, "%s: %s on %s after %s\n", text_clean(a, w->about, strlen(w->about)),
             text_field(a, object, "state"), text_field(a, object, "owner"), wait_duration(w, a));
+    print_notices(cli, a, object);
     return CLI_DONE;
 }
 

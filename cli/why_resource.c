@@ -49,7 +49,7 @@ static bool is_remarkable(const struct story *s, const struct value *r)
            text_is_known(text_field(s->a, r, "type_missing_on")) ||
            value_has_str(value_get_array(r, "status"), "embedded-failure") || has_pending(r) ||
            outcome_stayed(r) != NULL || outcome_has_ended(r) ||
-           text_is_known(text_field(s->a, r, "obstacle"));
+           value_get_map(r, "notice") != NULL || text_is_known(text_field(s->a, r, "obstacle"));
 }
 
 /* "It failed before, on n1: disk is gone (1117 ERROR_IO_DEVICE)." */
@@ -248,6 +248,8 @@ void why_tell_resource(struct story *s, const struct value *r)
         tell_output(s, r);
     if (strcmp(wanted_state(s, r), "Online") == 0 && !value_is_str(value_get(r, "state"), "Online"))
         tell_needs(s, r);
+    if (value_get_map(r, "notice") != NULL)
+        fprintf(s->out, "    Its handler reports: %s.\n", text_notice(s->a, r));
     properties_print_pending(s->cli, s->a, "    ", r);
     if (value_is_true(r, "locked"))
         fputs("    It is locked: its handler says that its state must not be changed now.\n",

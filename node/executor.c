@@ -56,6 +56,7 @@ static void local_free(struct executor *x, struct local *l)
     HASH_DEL(x->locals, l);
     x->in_slot[l->id % LOCAL_SLOTS]--;
     local_set_obstacle(x, l, NULL);
+    free(l->notice);
     free(l->text);
     free(l);
 }
@@ -87,6 +88,9 @@ static void local_set(struct executor *x, const struct monitor_resource *m)
     local_set_obstacle(x, l, m->obstacle);
     free(l->text);
     l->text = xstrdup(m->text);
+    free(l->notice);
+    l->notice = xstrdup(m->notice);
+    l->notice_warns = m->notice_warns;
 }
 
 /* Return whether the resource runs, or an order to start it is on its way. */
@@ -305,6 +309,16 @@ static uint32_t online_code(const struct local *l, const struct resource *r)
     return l->code == 0 && !resource_tells_ready(r) ? REPORT_CODE_UNPROVED : l->code;
 }
 
+static void report_notice(struct executor *x, struct local *l, const struct resource *r)
+{
+    if (cluster_level(executor_state(x)) < NOTICE_LEVEL || l->operation != r->operation ||
+        (l->state != MONITOR_ONLINE && l->state != MONITOR_ONLINE_PENDING))
+        return;
+    if (l->notice_warns != r->notice_warns ||
+        strcmp(l->notice != NULL ? l->notice : "", r->notice != NULL ? r->notice : "") != 0)
+        report(x, l, REPORT_NOTICE, l->notice_warns, l->notice, r->operation);
+}
+
 static void while_online_pending(struct executor *x, struct local *l, const struct resource *r)
 {
     /* The cluster must hear of a lost state, also if the resource has ended since: a restart would
@@ -332,6 +346,7 @@ static void while_online_pending(struct executor *x, struct local *l, const stru
             order_or_hold(x, l, r);
         return;
     }
+    report_notice(x, l, r); /* First, so that a caller that waits for the start sees it. */
     if (l->state == MONITOR_ONLINE)
         report(x, l, REPORT_ONLINE, online_code(l, r), l->text, r->operation);
     else if (!local_runs(l))
@@ -443,6 +458,7 @@ static void while_online(struct executor *x, struct local *l, const struct resou
         report(x, l, l->locked ? REPORT_LOCKED : REPORT_UNLOCKED, 0, NULL, r->operation);
     else
         report_embedded(x, l, r);
+    report_notice(x, l, r);
 }
 
 /* Report a change of the resource's lock: a resource may lock itself even while it is pending. */
@@ -569,6 +585,7 @@ static void forget_states(struct executor *x, bool lost)
         }
         hold(x, l, false);
         local_set_obstacle(x, l, NULL);
+        free(l->notice);
         free(l->text);
         *l = (struct local){
             .id = l->id, .state = MONITOR_OFFLINE, .lost = l->lost, .idle = l->idle, .hh = l->hh};

@@ -30,6 +30,8 @@ struct local {
     bool unwatched;
     bool ended;     /* The resource has stopped by itself. */
     char *obstacle; /* Reason why the resource cannot end yet; NULL: none. */
+    char *notice;   /* As in struct monitor_resource. */
+    bool notice_warns;
     char *text;
     long pid;
     uint64_t ordered;    /* Life of the last order to the monitor; 0: none. */

@@ -54,9 +54,11 @@ struct monitor_resource {
     bool ended;            /* In OFFLINE: it has stopped by itself, in good order. */
     bool state_lost;       /* This life came online without the state that it was to resume. */
     const char *obstacle;  /* Reason why the resource cannot end yet; NULL: none. */
+    const char *notice;    /* The notices of its handler, joined; NULL: none. */
+    bool notice_warns;     /* One of them is a warning. */
 };
 
-enum { MONITOR_OBSTACLE_BYTES_MAX = 800 };
+enum { MONITOR_OBSTACLE_BYTES_MAX = 800, MONITOR_NOTICE_BYTES_MAX = 800 };
 
 struct monitor_callbacks {
     /* The link is connected. `resources` is all that the monitor has; it runs no others.

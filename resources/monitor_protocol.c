@@ -154,6 +154,7 @@ void monitor_resource_write(const struct monitor_resource *r, struct sink *s)
     more += r->ended;
     more += r->state_lost;
     more += r->obstacle != NULL;
+    more += r->notice != NULL ? 2 : 0;
     sink_map(s, 8 + more);
     sink_kv_uint(s, "id", r->id);
     sink_kv_uint(s, "operation", r->operation);
@@ -176,6 +177,10 @@ void monitor_resource_write(const struct monitor_resource *r, struct sink *s)
         sink_kv_bool(s, "state_lost", true);
     if (r->obstacle != NULL)
         sink_kv_str(s, "obstacle", r->obstacle);
+    if (r->notice != NULL) {
+        sink_kv_str(s, "notice", r->notice);
+        sink_kv_bool(s, "notice_warns", r->notice_warns);
+    }
 }
 
 uint32_t monitor_resource_read(const struct value *v, struct monitor_resource *ret)
@@ -199,6 +204,8 @@ uint32_t monitor_resource_read(const struct value *v, struct monitor_resource *r
     value_get_bool(v, "ended", &r.ended);
     value_get_bool(v, "state_lost", &r.state_lost);
     value_get_str(v, "obstacle", MONITOR_OBSTACLE_BYTES_MAX, &r.obstacle);
+    if (value_get_str(v, "notice", MONITOR_NOTICE_BYTES_MAX, &r.notice))
+        value_get_bool(v, "notice_warns", &r.notice_warns);
     r.refusal = (enum monitor_refusal)refusal;
     r.state = (enum monitor_resource_state)state;
     r.pid = (long)pid;

@@ -39,7 +39,7 @@
  *
  *   from the monitor, notification
  *   changed    resource: {id, operation, state, locked, code, text, pid, checkpoint,
- *               refusal, embedded, unwatched, ended, state_lost, obstacle}
+ *               refusal, embedded, unwatched, ended, state_lost, obstacle, notice, notice_warns}
  *                                             the last five only if not 0, false or NULL
  *
  * An empty `bin` means that there is none. The numbers of states are those of enum

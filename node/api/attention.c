@@ -27,6 +27,8 @@ static const struct attention_kind_info kinds[ATTENTION_KIND_COUNT] = {
     KIND(GROUP_FAILING, "group-failing", WARNING, GROUP),
     KIND(GROUP_INCOMPLETE, "group-incomplete", WARNING, GROUP),
     KIND(STATE_LOST, "state-lost", WARNING, GROUP),
+    KIND(RESOURCE_WARNING, "resource-warning", WARNING, GROUP),
+    KIND(GROUP_UNSTARTABLE, "group-unstartable", WARNING, GROUP),
     KIND(MAINTENANCE_OVERDUE, "maintenance-overdue", WARNING, GROUP),
     KIND(REFUSED_BY, "refused-by", WARNING, NODE),
     KIND(NODE_DOWN, "node-down", WARNING, NODE),

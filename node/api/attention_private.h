@@ -78,6 +78,8 @@ struct group_rule {
 extern const struct group_rule attention_obstacle_rule, attention_ending_rule,
     attention_unfenced_rule, attention_offline_rule, attention_incomplete_rule,
     attention_state_lost_rule, attention_queued_rule;
+/* attention_running.c */
+extern const struct group_rule attention_warning_rule, attention_unstartable_rule;
 /* attention_failure.c */
 extern const struct group_rule attention_failed_rule, attention_overdue_rule,
     attention_failing_rule, attention_no_failover_rule;

@@ -25,6 +25,8 @@ static const struct {
     [ATTENTION_GROUP_FAILING] = {"@ keeps failing", "@ keep failing"},
     [ATTENTION_GROUP_INCOMPLETE] = {"@ runs only in part", "@ run only in part"},
     [ATTENTION_STATE_LOST] = {"@ has lost its state", "@ have lost their state"},
+    [ATTENTION_RESOURCE_WARNING] = {"@ runs with a warning", "@ run with warnings"},
+    [ATTENTION_GROUP_UNSTARTABLE] = {"@ could not start again", NULL},
     [ATTENTION_MAINTENANCE_OVERDUE] = {"@ is still down in maintenance",
                                        "@ are still down in maintenance"},
     [ATTENTION_REFUSED_BY] = {"@ does not accept this node", NULL},

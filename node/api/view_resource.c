@@ -156,6 +156,18 @@ void view_resource(const struct view *v, const struct resource *r, struct sink *
     view_resource_brief(v, r, VIEW_ALL, s);
 }
 
+static void view_notice(const struct resource *r, struct sink *s)
+{
+    sink_str(s, "notice");
+    if (r->notice == NULL) {
+        sink_nil(s);
+        return;
+    }
+    sink_map(s, 2);
+    sink_kv_str(s, "text", r->notice);
+    sink_kv_bool(s, "warning", r->notice_warns);
+}
+
 static void view_resource_name(const struct resource *r, struct sink *s)
 {
     sink_map(s, 3);
@@ -174,7 +186,7 @@ void view_resource_brief(const struct view *v, const struct resource *r, enum vi
         view_resource_name(r, s);
         return;
     }
-    sink_map(s, 20 + POLICY_PAIRS + 5 * (detail == VIEW_ALL));
+    sink_map(s, 21 + POLICY_PAIRS + 5 * (detail == VIEW_ALL));
     sink_kv_uint(s, "id", r->id);
     sink_kv_str(s, "name", r->name);
     sink_kv_str(s, "group", r->group->name);
@@ -202,6 +214,7 @@ void view_resource_brief(const struct view *v, const struct resource *r, enum vi
                  resource_may_be_ending(r) ? r->group->ending_since_ms + r->budget_ms : 0);
     sink_kv_bool(s, "may_still_run", resource_may_still_run(r));
     sink_kv_str(s, "obstacle", r->obstacle);
+    view_notice(r, s);
     view_policy(v, r, s);
     if (detail == VIEW_ALL) {
         struct arena a = {0};

@@ -149,14 +149,16 @@ void driver_log(const char *format, ...)
     dprintf(2, "%s.%03ldZ holdfast: %s\n", when, now.tv_nsec / 1000000, text);
 }
 
-/* Send the outcome before it is logged: the log's disk may hang. */
-static void finish(struct driver *d, enum driver_news news, enum driver_outcome outcome)
+/* Send the outcome before it is logged: the log's disk may hang. A call that is repeated every few
+ * seconds is not logged. */
+static void finish(struct driver *d, enum driver_news news, enum driver_outcome outcome,
+                   bool is_repeated)
 {
     /* A call that succeeds may have got over a failure, whose code must not count. */
     bool is_plain = outcome == DRIVER_DONE && !answer_deviates;
 
     tell(news, outcome, is_plain ? 0 : answer.code, answer.text);
-    if (!is_plain || (answer_is_for_log && answer.text[0] != '\0'))
+    if (!is_repeated && (!is_plain || (answer_is_for_log && answer.text[0] != '\0')))
         driver_log("%s", answer.text);
     answer_is_for_log = answer_deviates = false;
     arena_release(&d->call);
@@ -423,7 +425,7 @@ static int serve(struct driver *d, const struct driver_ops *ops)
             answer.number = call.number;
             outcome = carry_out(d, ops, &call);
             online = leaves_online(&call, outcome);
-            finish(d, DRIVER_ANSWER, outcome);
+            finish(d, DRIVER_ANSWER, outcome, in_maintenance && call.verb == DRIVER_FIND);
         } else if (wakes) {
             if (ms_until_wake() == 0)
                 wake_ms = 0;
@@ -432,7 +434,7 @@ static int serve(struct driver *d, const struct driver_ops *ops)
             if (online)
                 arena_release(&d->call);
             else
-                finish(d, DRIVER_EVENT, outcome);
+                finish(d, DRIVER_EVENT, outcome, false);
         }
     }
 }

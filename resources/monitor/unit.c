@@ -111,6 +111,7 @@ static void unit_over(struct unit *u, enum monitor_resource_state state, uint32_
     u->pid = 0;
     free(u->obstacle);
     u->obstacle = NULL;
+    unit_drop_notices(u);
     if (state != MONITOR_FAILED)
         u->refusal = MONITOR_REFUSES_NOTHING;
     unit_enter(u, state, code, text);
@@ -313,6 +314,7 @@ static const struct handler_events unit_events = {
     .controlled = unit_on_controlled,
     .pid = unit_on_pid,
     .note = unit_on_note,
+    .notice = unit_on_notice,
 };
 
 /* -------------------------------------------------------------------- orders */
@@ -494,6 +496,8 @@ void unit_watch(struct unit *u, uint64_t operation, bool watched)
         unit_resume_checks(u);
     else
         unit_pause_checks(u);
+    if (u->life->ops->watch_changed != NULL)
+        u->life->ops->watch_changed(u->handler);
     u->env->changed(u, u->env->data);
 }
 
@@ -540,6 +544,8 @@ void unit_describe(const struct unit *u, struct monitor_resource *ret)
         .state_lost = u->state_lost,
         .ended = u->ended && u->state == MONITOR_OFFLINE,
         .obstacle = u->obstacle,
+        .notice = u->notice.text,
+        .notice_warns = u->notice.warns,
     };
 }
 

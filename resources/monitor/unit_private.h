@@ -10,6 +10,11 @@
 
 enum unit_check { CHECK_NONE, CHECK_LOOKS_ALIVE, CHECK_IS_ALIVE };
 
+struct unit_notice {
+    char *text; /* NULL: none. */
+    bool warns;
+};
+
 struct unit {
     const struct unit_env *env;
     uint64_t id;
@@ -32,6 +37,8 @@ struct unit {
     char *obstacle; /* Reason why the resource cannot end yet; NULL: none is known. */
     long pid;
     uint32_t checkpoint;
+    struct unit_notice topics[HANDLER_TOPICS];
+    struct unit_notice notice; /* All topics, joined. */
 
     struct life *life;       /* The present life; NULL when nothing runs. */
     struct handler *handler; /* NULL when nothing runs. */
@@ -70,6 +77,10 @@ void unit_tell_stop(struct unit *u);
 void unit_on_note(const char *text, void *data);
 /* Note that the termination which begins now takes long, if it does. */
 void unit_limit_end(struct unit *u);
+
+/* Called with a notice of the handler. Logs and reports only a change. */
+void unit_on_notice(unsigned topic, bool warns, const char *text, void *data);
+void unit_drop_notices(struct unit *u);
 
 /* Set how long the resource may take to start without a sign of life. */
 void unit_limit_start(struct unit *u, uint32_t pending_timeout_ms);

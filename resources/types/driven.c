@@ -334,6 +334,7 @@ static void on_closed(uv_handle_t *handle)
         close(h->driver.link_fd);
     }
     arena_release(&h->arena);
+    free(h->ailment);
     free(h);
 }
 
@@ -353,6 +354,7 @@ static void driven_close(struct handler *h)
 const struct handler_ops driven_handler = {
     .open = driven_open,
     .online = driven_online,
+    .watch_changed = driven_watch_changed,
     .offline = driven_offline,
     .withdraw = driven_withdraw,
     .stop_ms = driven_stop_ms,

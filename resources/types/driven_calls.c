@@ -28,7 +28,8 @@ static enum driver_verb next_verb(const struct handler *h)
 
 void driven_withdraw(struct handler *h)
 {
-    const struct driver_call word = {DRIVER_WITHDRAW, h->call.number, h->order, false};
+    const struct driver_call word = {DRIVER_WITHDRAW, h->call.number, h->order,
+                                     h->context->unwatched};
 
     if (h->call.verb == DRIVER_OFFLINE && h->context->withdrawn)
         send(h->link, &word, sizeof word, MSG_DONTWAIT | MSG_NOSIGNAL);
@@ -62,6 +63,12 @@ void driven_replace(struct handler *h)
     guardian_kill_driver(h->guardian);
 }
 
+void driven_run(struct handler *h)
+{
+    expect_message(h, 0);
+    guardian_run(h->guardian, GUARDIAN_MAIN);
+}
+
 /* Count a driver that has crashed or hangs. Returns whether another one may try; if not, the
  * resource has failed. */
 static bool may_try_again(struct handler *h, uint32_t code, const char *what)
@@ -69,7 +76,7 @@ static bool may_try_again(struct handler *h, uint32_t code, const char *what)
     char text[sizeof h->text + 128];
     const char *between = h->text[0] != '\0' ? " while it waited for " : "";
 
-    if (++h->tries < DRIVER_TRIES_MAX) {
+    if (driven_is_in_maintenance(h) || ++h->tries < DRIVER_TRIES_MAX) {
         log_warn("driver", "%s: its driver %s%s%s: replacing it", h->context->resource, what,
                  between, h->text);
         return true;
@@ -103,6 +110,8 @@ static void hear_trouble(struct handler *h, const struct driver_message *m)
             driven_call_next(h);
         }
         driven_status(h, HANDLER_STAYS_ONLINE, m->code, m->text);
+    } else if (driven_is_in_maintenance(h)) {
+        driven_ail(h, m->text);
     } else if (m->value == DRIVER_ENDED && h->state == DRIVEN_ONLINE) {
         driven_fail(h, HANDLER_ENDED, 0, m->text);
     } else if (m->value == DRIVER_NOT_HERE && h->state == DRIVEN_STARTING) {
@@ -144,6 +153,7 @@ static void hear_answer(struct handler *h, const struct driver_message *m)
     } else if (verb == DRIVER_FIND) {
         h->knows = true;
         driven_call_next(h);
+        driven_recover(h);
     } else {
         h->knows = true;
         h->state = DRIVEN_ONLINE;
@@ -173,6 +183,8 @@ static void hear(struct handler *h, const struct driver_message *m)
         events->embedded(m->value != 0, m->text, h->context->data);
     } else if (m->news == DRIVER_LOCKED) {
         events->locked(m->value != 0, h->context->data);
+    } else if (m->news == DRIVER_NOTICE && m->value < DRIVER_TOPICS) {
+        events->notice(m->value, m->code == NOTICE_WARNING, m->text, h->context->data);
     }
 }
 
@@ -238,7 +250,10 @@ void driven_on_exited(int wait_status, void *data)
     for (unsigned i = 0; i < DRIVER_MESSAGES_MAX; i++)
         if (recv(h->link, &unread, sizeof unread, MSG_DONTWAIT) <= 0)
             break;
-    h->replacing = false;
     forget_driver(h);
-    guardian_run(h->guardian, GUARDIAN_MAIN);
+    if (!h->replacing && driven_is_in_maintenance(h))
+        driven_run_later(h);
+    else
+        driven_run(h);
+    h->replacing = false;
 }

@@ -43,6 +43,8 @@ struct handler {
     struct control_command control;
     struct value next_instruction; /* For the next offline, from a control; nil: none. */
     uint64_t again_ms;
+    char *ailment; /* Owned: a failure in maintenance that has not passed yet; NULL: none. */
+    uint64_t ailing_since_ms;
     enum handler_status failure; /* A failure that is reported from the loop, with `code`. */
     uint32_t code;
     uint32_t end_code; /* Is reported with OFFLINE: the resource has not ended as it was told. */
@@ -66,11 +68,25 @@ void driven_call_next(struct handler *h);
 void driven_withdraw(struct handler *h);
 /* Kill the driver; driven_on_exited() starts the next one. */
 void driven_replace(struct handler *h);
+/* Start the next driver; the last one has exited. */
+void driven_run(struct handler *h);
 /* Read one message for each turn of the loop: a driver that never stops talking cannot keep the
  * monitor from other work. */
 void driven_on_readable(uv_poll_t *poll, int error, int events);
 void driven_on_started(pid_t pid, void *data);
 void driven_on_exited(int wait_status, void *data);
+
+/* driven_maintenance.c */
+
+/* Return whether a failure must leave the resource as it is. */
+bool driven_is_in_maintenance(const struct handler *h);
+/* Note a failure in maintenance, and have a new driver look for the resource after a pause. */
+void driven_ail(struct handler *h, const char *text);
+/* Forget such a failure: a driver has found the resource. */
+void driven_recover(struct handler *h);
+/* Start a driver after a pause, in place of one that has crashed in maintenance. */
+void driven_run_later(struct handler *h);
+void driven_watch_changed(struct handler *h);
 
 /* driven_controls.c */
 

@@ -45,6 +45,8 @@ enum handler_status {
     HANDLER_ENDED,
 };
 
+enum { HANDLER_TOPICS = 5 };
+
 struct handler_events {
     void (*status)(enum handler_status status, uint32_t code, const char *text, void *data);
     /* Progress of a pending online or offline. A number that is not higher than the last one is
@@ -64,6 +66,9 @@ struct handler_events {
     /* Say why the end of the resource takes long: "waits for the mount /srv". Operators see the
      * last text until the resource has ended. The same text may come again and again. */
     void (*note)(const char *text, void *data);
+    /* Show operators a fact about the running resource; "" drops it. There is one notice for each
+     * `topic` below HANDLER_TOPICS. A warning needs attention. May come from inside a call. */
+    void (*notice)(unsigned topic, bool warns, const char *text, void *data);
 };
 
 /* The context of one life. Borrowed until close() returns. */
@@ -118,6 +123,8 @@ struct handler_ops {
     /* The context's `newest` properties were replaced while the resource starts or runs. May be
      * NULL. */
     void (*configured)(struct handler *h);
+    /* The context's `unwatched` has changed. May be NULL. */
+    void (*watch_changed)(struct handler *h);
     /* Stop in good order. Ends with OFFLINE, FAILED or STAYS_ONLINE. May come while online() is
      * still going on: then report nothing for online() any more. If the instructions are malformed,
      * ends with FAILED and ERROR_INVALID_DATA. */

@@ -147,6 +147,49 @@ Test(attention_group, a_resource_cannot_end)
                 "resource db of group db is being ended on a, and /srv is busy");
 }
 
+Test(attention_group, a_notice_needs_attention_if_it_warns_and_ends_with_the_run)
+{
+    care_group(&t, "db", NULL, 0);
+    const struct resource *r = cluster_resource_by_name(t.cluster, "db");
+    const struct report warning = {r->id, r->operation, REPORT_NOTICE, 1, "the guest is paused"};
+
+    care_report(&t, "db", REPORT_NOTICE, "the guest is asleep");
+    cr_expect_str_eq(r->notice, "the guest is asleep");
+    care_expect_keys(&t, "");
+    care_apply(&t, &(struct command){.kind = COMMAND_REPORT,
+                                     .report = {.node = A,
+                                                .incarnation = care_node(&t, A)->incarnation,
+                                                .reports = {&warning, 1}}});
+    care_expect(&t, key_of("resource-warning", "db"), "resource db of db: the guest is paused");
+    order(COMMAND_GROUP_OFFLINE, "db");
+    care_report(&t, "db", REPORT_OFFLINE, NULL);
+    cr_expect_null(r->notice);
+    care_expect_keys(&t, "");
+}
+
+Test(attention_group, a_running_resource_has_lost_a_required_property)
+{
+    struct property line = {.name = (char[]){"CommandLine"},
+                            .type = PROPERTY_SZ,
+                            .text = (char[]){"serve"},
+                            .text_len = 5};
+    struct command cmd = {
+        .kind = COMMAND_RESOURCE_CREATE,
+        .name = "app",
+        .settings = {.group = "db", .type = "Generic Application", .properties = {&line, 1}}};
+
+    care_group(&t, "db", NULL, 0);
+    care_apply(&t, &cmd);
+    order(COMMAND_GROUP_ONLINE, "db");
+    care_report(&t, "app", REPORT_ONLINE, NULL);
+    care_expect_keys(&t, "");
+    line.text[0] = '\0';
+    line.text_len = 0;
+    cmd.kind = COMMAND_RESOURCE_SET;
+    care_apply(&t, &cmd);
+    care_expect(&t, key_of("group-unstartable", "db"), "CommandLine");
+}
+
 Test(attention_group, the_next_failure_is_the_last)
 {
     care_group(&t, "db", "RestartThreshold", 0);

@@ -152,6 +152,7 @@ interface Resource {
     text?: string;
     locked?: boolean;
     maintenance?: boolean;
+    notice?: {text: string, warning?: boolean};
     may_still_run?: boolean;
     providers?: string[];
     why?: Why;

@@ -19,7 +19,7 @@ import { actionButton } from './preview.js';
 import { shown, shownGroup } from './shown.js';
 import { typeName } from './types.js';
 import { askedView, askWhyWithTypes, isOld, itemNotes, oldNote, stateWord } from './why.js';
-import { failureView, resourceMark, showResource } from './why_resource.js';
+import { failureView, noticeView, resourceMark, showResource } from './why_resource.js';
 
 /** @typedef {import('./dom.js').View} View */
 
@@ -105,7 +105,7 @@ function body(answer) {
             item => ['group-failing', 'group-late', 'maintenance-overdue']
             .includes(item.kind ?? ''),
             group.name),
-        !old && [resources.map(failureView), nextView(group)],
+        !old && [resources.map(failureView), resources.map(noticeView), nextView(group)],
         !explained && because(`It is ${stateText(state)}`, group.why),
         !old && answer.stays && note('notice', `It cannot leave ${owner}: ${ended(answer.stays)}`),
         nowhere?.candidates?.length && h('h3', {}, 'No node can take it'),

@@ -45,6 +45,10 @@ export function failureView({ name, state, text, code, verdict, restart_at_ms, r
             nextMs && `Holdfast tries again in ${until(nextMs)}.`);
 }
 
+/** @type {(resource: Resource) => View} */
+export const noticeView = ({ name, notice }) => notice &&
+    note(notice.warning ? 'warning' : 'notice', h('strong', {}, name), `: ${ended(notice.text)}`);
+
 /** @type {(resource: Resource, set?: Resource['properties']) => View} */
 function propertiesView(resource, set) {
     const pending = h('span.quiet', {}, ' from its next start on');
@@ -73,6 +77,7 @@ function body(answer) {
             providers?.length && ` It needs ${providers.join(', ')}.`,
             possible && ` It may run only on ${possible.join(', ') || 'no node'}.`),
         maintenance && note('warning', 'It is in maintenance: Holdfast does not act if it fails.'),
+        !isOld(answer) && noticeView(resource),
         locked && note('busy', 'It is locked: it asks not to be stopped or moved now.'),
         state === 'Failed' ? failureView(resource) :
         why?.cause !== 'reported' && because(`It ${isOld(answer) ? word : `is ${word}`}`, why),

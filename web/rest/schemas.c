@@ -62,7 +62,8 @@ const struct schema schemas[] = {
     {"Resource", "One thing that a group runs. Lists have fewer of the fields.",
      "id:int name,group:text ~type,state,cause:text ~persistent:Online|Offline|inherited "
      "~owner,text,expression,obstacle:text? ~providers,refused,status,type_missing_on:[text] "
-     "~possible:[text]? ~properties,pending_properties:map ~why:Why? ~verdict,recovery:map? "
+     "~possible:[text]? ~properties,pending_properties:map ~why:Why? "
+     "~verdict,recovery,notice:map? "
      "~state_code,status_code,since_ms,code,operation,pid,restarts,"
      "restarts_since_ms,restart_at_ms,retry_at_ms,ending_at_ms:int "
      "~changed_index,wanted_index:int? "
