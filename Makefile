@@ -687,7 +687,7 @@ SIM_PRODUCT := $(filter-out base/memory.c base/clock.c base/log.c base/reset_mar
     $(call sources,groupmgr) net/msgpack.c net/msgpack_scan.c net/address.c net/voucher.c \
     $(addprefix net/,guest.c proof.c proof_params.c token.c) \
     $(filter-out %/acked.c %/aio.c %/disk_check.c %/segments.c %/room.c %/lent_socket.c %/heap.c %/small_pool.c %/history.c %/offline_log.c,$(wildcard consensus/*.c)) \
-    $(filter-out $(addprefix node/,main.c config.c config_keys.c mark_store.c notify.c hangup.c daemon_supervisor.c own_id.c farewell.c peers_file.c peer_ids.c container.c doubt.c loop_gap.c aio_room.c machine_id.c own_name.c installed.c adapters.c driver_query.c api/resource_logs.c api/limits.c log_keeper.c dir_keeper.c salvage.c salvage_copy.c salvage_replay.c),$(call sources,node)) \
+    $(filter-out $(addprefix node/,main.c config.c config_keys.c mark_store.c notify.c hangup.c daemon_supervisor.c own_id.c farewell.c peers_file.c peer_ids.c container.c doubt.c loop_gap.c aio_room.c machine_id.c own_name.c installed.c adapters.c driver_query.c standby.c standby_check.c api/resource_logs.c api/limits.c log_keeper.c dir_keeper.c salvage.c salvage_copy.c salvage_replay.c),$(call sources,node)) \
     $(addprefix resources/,fence_metadata.c monitor_control.c monitor_link.c monitor_orders.c monitor_protocol.c) $(TYPES_DATA) \
     $(addprefix resources/monitor/,host.c host_control.c lease_expiry.c lease.c life.c self_fencing.c unit.c unit_checks.c unit_controls.c unit_budget.c unit_notice.c unit_obstacle.c unit_timeout.c watchdog.c)
 # The product's own own_id.c, above small files that tests/sim/folder.c keeps.

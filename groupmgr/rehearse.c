@@ -84,6 +84,9 @@ static void play_resource(struct play *p, uint64_t id)
         report.event = REPORT_CANNOT_ONLINE_ANYWHERE;
         report.code = ERROR_CLUSTER_RESOURCE_CONFIGURATION_ERROR;
     }
+    if (report.event == REPORT_ONLINE && p->how->lack != NULL &&
+        (report.text = p->how->lack(r, p->how->data)) != NULL)
+        report.event = REPORT_CANNOT_ONLINE_HERE;
     play_apply(p,
                &(struct command){.kind = COMMAND_REPORT,
                                  .report = {.node = owner->id,

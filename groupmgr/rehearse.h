@@ -1,8 +1,8 @@
 /* A rehearsal: what would happen if these commands came now?
  *
  * The real rules run on a copy of the state. Its nodes are ideal: resources start and stop at once,
- * and fail only on request or by `fault`. Time jumps from one deadline to the next, up to a
- * horizon. A rehearsal is pure, like all of groupmgr: the same copy and commands give the same
+ * and fail only on request or by `fault` or `lack`. Time jumps from one deadline to the next, up to
+ * a horizon. A rehearsal is pure, like all of groupmgr: the same copy and commands give the same
  * rehearsal. */
 #ifndef HOLDFAST_GROUPMGR_REHEARSE_H
 #define HOLDFAST_GROUPMGR_REHEARSE_H
@@ -27,6 +27,8 @@ struct rehearsal {
     /* Get why no node can start `r`, or NULL. The text must last until the next call. May be
      * NULL. */
     const char *(*fault)(const struct resource *r, void *data);
+    /* Like `fault`, for a reason that holds only on the owner of `r`. */
+    const char *(*lack)(const struct resource *r, void *data);
     void *data;
 };
 

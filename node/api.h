@@ -56,6 +56,7 @@ struct api_config {
     struct executor *executor;
     struct fence *fence;
     struct exposure *exposure;
+    struct standby *standby;
     struct catalog *catalog;
     struct peers *peers;
     struct marks *marks;

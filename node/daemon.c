@@ -19,6 +19,7 @@
 #include "node/peer_ids.h"
 #include "node/peers_file.h"
 #include "node/remedy.h"
+#include "node/standby.h"
 
 /* -------------------------------------------------------------------- opening */
 
@@ -108,6 +109,8 @@ static void open_core(struct daemon *d)
     pulse.metrics = d->metrics;
     d->pulse = pulse_open(&pulse);
     d->exposure = exposure_open(&d->loop, d->replica, d->peers, d->self);
+    d->standby = standby_open(
+        &(struct standby_config){&d->loop, d->config, d->replica, d->relay, d->peers, d->self});
     d->catalog = catalog_open(&d->loop, d->replica, d->relay, d->self);
     d->interface_report = interface_report_open(&d->loop, d->replica, d->relay, d->self,
                                                 config_self(d->config)->address);
@@ -199,6 +202,7 @@ static uint32_t open_api(struct daemon *d, char **ret_why)
                                 .executor = d->executor,
                                 .fence = d->fence,
                                 .exposure = d->exposure,
+                                .standby = d->standby,
                                 .catalog = d->catalog,
                                 .refuse_peer = daemon_refuse_peer,
                                 .recover = on_recover,
@@ -272,6 +276,7 @@ void daemon_close(struct daemon *d)
     aio_room_close(&d->aio_room);
     fence_close(d->fence); /* Before api_close(): fence_close() answers pending requests. */
     api_close(d->api);
+    standby_close(d->standby);
     catalog_close(d->catalog);
     interface_report_close(d->interface_report);
     pulse_close(d->pulse);
@@ -301,6 +306,7 @@ static void free_all(struct daemon *d)
     dir_keeper_free(d->dir_keeper);
     api_free(d->api);
     fence_free(d->fence);
+    standby_free(d->standby);
     catalog_free(d->catalog);
     interface_report_free(d->interface_report);
     exposure_free(d->exposure);

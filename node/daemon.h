@@ -81,6 +81,7 @@ struct daemon {
     struct executor *executor;
     struct fence *fence;
     struct exposure *exposure;
+    struct standby *standby;
     struct catalog *catalog;
     struct interface_report *interface_report;
     struct consensus *consensus;

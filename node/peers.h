@@ -17,7 +17,8 @@
  *
  * Notifications: peer.renew, and peer.renewed if that was accepted; peer.digest, the digest of the
  * sender's copy of the state; peer.reached (node/marks.h), peer.exposed (node/exposure.h),
- * peer.majority_ends (node/stop.c); peer.listed, the leader's list of keys.
+ * peer.lacks (node/standby.h), peer.majority_ends (node/stop.c); peer.listed, the leader's list of
+ * keys.
  *
  * There is one connection to each other node. It is made when first needed, and again 100 ms after
  * it broke, for as long as peers_get() is called for it. A connection that is plain or has an old

@@ -22,6 +22,7 @@
 #include "resources/run/realtime.h"
 #include "resources/run/self.h"
 #include "resources/types/driven.h"
+#include "resources/types/process/standby.h"
 
 static const char usage[] =
     "usage: holdfast-monitor --dir DIR --node NAME [--log FILE] [--detach]\n"
@@ -239,6 +240,8 @@ int main(int argc, char **argv)
     uint32_t code;
     char *dir, *own = NULL;
 
+    if (argc == 2 && strcmp(argv[1], "could-start") == 0)
+        return process_could_start();
     self_remember_arguments(argc, argv);
     rc = parse_options(argc, argv, &o);
     if (rc >= 0)

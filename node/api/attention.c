@@ -29,6 +29,7 @@ static const struct attention_kind_info kinds[ATTENTION_KIND_COUNT] = {
     KIND(STATE_LOST, "state-lost", WARNING, GROUP),
     KIND(RESOURCE_WARNING, "resource-warning", WARNING, GROUP),
     KIND(GROUP_UNSTARTABLE, "group-unstartable", WARNING, GROUP),
+    KIND(STANDBY_UNFIT, "standby-unfit", WARNING, NODE),
     KIND(MAINTENANCE_OVERDUE, "maintenance-overdue", WARNING, GROUP),
     KIND(REFUSED_BY, "refused-by", WARNING, NODE),
     KIND(NODE_DOWN, "node-down", WARNING, NODE),
@@ -171,6 +172,7 @@ void attention_find(const struct attention_facts *facts, struct attention *ret)
     attention_of_nodes(&f);
     attention_of_groups(&f);
     attention_of_disks(&f);
+    attention_of_standbys(&f);
     /* Without a quorum the other items stay, or an alert would take them for mended. But the
      * cluster does nothing about them. */
     for (unsigned i = 0; !facts->quorum && i < ret->count; i++) {

@@ -30,6 +30,7 @@ enum attention_kind {
     ATTENTION_STATE_LOST,
     ATTENTION_RESOURCE_WARNING,
     ATTENTION_GROUP_UNSTARTABLE,
+    ATTENTION_STANDBY_UNFIT,
     ATTENTION_MAINTENANCE_OVERDUE,
     ATTENTION_REFUSED_BY,
     ATTENTION_NODE_DOWN,
@@ -99,6 +100,7 @@ struct attention_facts {
      * this node has not read its data yet. */
     const struct member_facts *members;
     unsigned member_count;
+    const struct lacks *lacks; /* The results of the standby checks; NULL: none. */
 };
 
 /* ------------------------------------------------------------------ items */

@@ -27,6 +27,7 @@ static const struct {
     [ATTENTION_STATE_LOST] = {"@ has lost its state", "@ have lost their state"},
     [ATTENTION_RESOURCE_WARNING] = {"@ runs with a warning", "@ run with warnings"},
     [ATTENTION_GROUP_UNSTARTABLE] = {"@ could not start again", NULL},
+    [ATTENTION_STANDBY_UNFIT] = {"@ could not take over", NULL},
     [ATTENTION_MAINTENANCE_OVERDUE] = {"@ is still down in maintenance",
                                        "@ are still down in maintenance"},
     [ATTENTION_REFUSED_BY] = {"@ does not accept this node", NULL},

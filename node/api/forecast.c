@@ -22,6 +22,7 @@ struct suspects {
     struct suspect *all; /* By id. */
     size_t count;
     struct arena fault_arena; /* Has the latest answer of on_start(). */
+    struct lacks lacks;
 };
 
 struct command forecast_node_down(const struct node *n)
@@ -106,6 +107,13 @@ static const char *on_start(const struct resource *r, void *data)
     return misgiving_of_start(r, &s->fault_arena);
 }
 
+static const char *lack_of_owner(const struct resource *r, void *data)
+{
+    const struct suspects *s = data;
+
+    return lacks_find(&s->lacks, r->group->owner, r->id);
+}
+
 /* Note the waits that the loss has just begun. A turn among thousands of groups is no such wait. */
 static void note_waits(const struct cluster *c, const struct suspects *all)
 {
@@ -175,18 +183,21 @@ static void judge(const struct cluster *c, const struct suspect *s, struct arena
     }
 }
 
-void forecast_make(struct cluster *copy, uint32_t id, struct arena *a, struct forecast *ret)
+void forecast_make(struct cluster *copy, const struct lacks *lacks, uint32_t id, struct arena *a,
+                   struct forecast *ret)
 {
     const struct node *n = cluster_node(copy, id);
     struct suspects suspects = suspects_list(copy, id);
     struct rehearsal how = {.commands_max = REHEARSAL_COMMANDS_MAX,
                             .changed = on_change,
                             .fault = on_start,
+                            .lack = lack_of_owner,
                             .data = &suspects};
     struct command cmd = forecast_node_down(n);
     struct reply reply;
 
     *ret = (struct forecast){.node = id};
+    suspects.lacks = lacks_with_refusals(lacks, copy);
     rehearse(copy, &how, &cmd, 1, &reply);
     if (node_awaits_fencing(copy, n)) {
         ret->fencing = n->fencing.state == FENCING_FAILED ? FORECAST_BY_HAND : FORECAST_BY_DEVICE;
@@ -199,5 +210,6 @@ void forecast_make(struct cluster *copy, uint32_t id, struct arena *a, struct fo
     for (size_t i = 0; i < suspects.count; i++)
         judge(copy, &suspects.all[i], a, ret);
     arena_release(&suspects.fault_arena);
+    lacks_release(&suspects.lacks);
     free(suspects.all);
 }

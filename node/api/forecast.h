@@ -5,6 +5,7 @@
 
 #include "base/value.h"
 #include "groupmgr/groupmgr.h"
+#include "node/lacks.h"
 
 enum { FORECAST_NAMES_MAX = 8 };
 
@@ -12,7 +13,7 @@ enum { FORECAST_NAMES_MAX = 8 };
  * started again. */
 enum fate {
     FATE_STRANDED,  /* No node can take the group. */
-    FATE_FAILS,     /* A node takes the group, and its properties rule out a start. */
+    FATE_FAILS,     /* Its properties, or what the other nodes lack, rule out a start. */
     FATE_UNWANTED,  /* The group runs and is wanted Offline, so nothing starts it again. */
     FATE_UNSTARTED, /* A node takes the group and does not start it: Priority 0. */
     FATE_PREEMPTED, /* A group of another node is taken offline to make room. */
@@ -51,7 +52,9 @@ struct forecast {
 struct command forecast_node_down(const struct node *n);
 /* Return whether the loss of `n` would stop a group. If not, its forecast has no fates. */
 bool forecast_is_needed(const struct cluster *c, const struct node *n);
-/* Rehearse the loss of node `id`, which is up. `copy` is changed. Names are copied to `a`. */
-void forecast_make(struct cluster *copy, uint32_t id, struct arena *a, struct forecast *ret);
+/* Rehearse the loss of node `id`, which is up. `copy` is changed. Names are copied to `a`.
+ * A start fails where `lacks`, which may be NULL, or a recorded refusal says so. */
+void forecast_make(struct cluster *copy, const struct lacks *lacks, uint32_t id, struct arena *a,
+                   struct forecast *ret);
 
 #endif

@@ -69,6 +69,7 @@ void hear_reached(const struct request *r);
 void hear_renewal(const struct request *r);
 void hear_renewed(const struct request *r);
 void hear_digest(const struct request *r);
+void hear_lacks(const struct request *r);
 void hear_exposed(const struct request *r);
 void hear_majority_ends(const struct request *r);
 void hear_listed(const struct request *r); /* peer_keys.c */

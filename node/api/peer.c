@@ -22,6 +22,7 @@
 #include "node/pulse.h"
 #include "node/relay.h"
 #include "node/replica.h"
+#include "node/standby.h"
 
 enum { TEXT_BYTES_MAX = 300, REFUSAL_LOGGED_EVERY_MS = 60000 };
 
@@ -405,6 +406,11 @@ void hear_digest(const struct request *r)
     if (value_get_uint(r->params, "position", &position) &&
         value_get_uint(r->params, "digest", &digest))
         replica_hear_digest(r->api->config.replica, r->caller->node_id, position, digest);
+}
+
+void hear_lacks(const struct request *r)
+{
+    standby_on_lacks(r->api->config.standby, r->caller->node_id, r->params);
 }
 
 void hear_exposed(const struct request *r)

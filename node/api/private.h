@@ -88,6 +88,7 @@ static inline struct view api_view(const struct api *a, struct cluster *cluster)
                          .config = a->config.file,
                          .replica = a->config.replica,
                          .exposure = a->config.exposure,
+                         .standby = a->config.standby,
                          .marks = a->config.marks,
                          .gap = a->config.gap,
                          .peers = a->config.peers,

@@ -16,6 +16,7 @@
 #include "node/api/view_risk.h"
 #include "node/relay.h"
 #include "node/replica.h"
+#include "node/standby.h"
 
 enum {
     REST_FACTOR = 9, /* A rest, in multiples of the processor time of the round before it. */
@@ -41,6 +42,7 @@ struct round {
     struct forecasts made;
     /* Only the worker thread uses the fields below, `made.of` and `made.arena` while it works. */
     struct state_copy state;
+    struct lacks lacks;
     struct arena tree_arena;
     const struct value *tree;
     uint64_t needed; /* Bits of the forecasts in `made.of` that still need a rehearsal. */
@@ -64,9 +66,11 @@ static void risk_go_on(struct risk *r);
 
 /* Get a number that changes with all that a forecast rests on, and not with renewals of leases.
  * 0: so much has just changed that the number would hold up the loop. */
-static uint64_t fingerprint(struct cluster *c)
+static uint64_t fingerprint(const struct api *a, struct cluster *c)
 {
-    return cluster_digest_is_near(c) ? cluster_objects_digest(c) : 0;
+    return cluster_digest_is_near(c)
+               ? cluster_objects_digest(c) + standby_lacks(a->config.standby)->digest
+               : 0;
 }
 
 /* ---------------------------------------------------------------- callers */
@@ -165,7 +169,7 @@ static void round_step(uv_work_t *work)
         struct forecast *f = &round->made.of[__builtin_ctzll(round->needed)];
 
         round->needed &= round->needed - 1;
-        forecast_make(copy, f->node, &round->made.arena, f);
+        forecast_make(copy, &round->lacks, f->node, &round->made.arena, f);
     }
     cluster_free(copy);
     round->spent_ms += thread_time_ms() - began_ms;
@@ -176,6 +180,7 @@ static void round_clear(uv_work_t *work)
     struct round *round = work->data;
 
     arena_release(&round->tree_arena);
+    lacks_release(&round->lacks);
     state_copy_release(&round->state);
 }
 
@@ -236,7 +241,8 @@ static void round_take(uv_work_t *work, int status)
     loop_gap_note(a->config.gap, "copying this process for forecasts");
     round->risk->wanted = false;
     round->taken = true;
-    round->digest = fingerprint(c);
+    round->digest = fingerprint(a, c);
+    lacks_add_all(&round->lacks, standby_lacks(a->config.standby));
     round->made.index = cluster_index(c);
     round->made.stamp_ms = cluster_now_ms(c);
     state_copy_take(&round->state, a->config.replica);
@@ -305,7 +311,7 @@ static void waiter_read(uint32_t code, void *data)
         waiter_refuse(w, code, fault);
         return;
     }
-    uint64_t digest = fingerprint(c);
+    uint64_t digest = fingerprint(a, c);
     if (consensus_leader(a->consensus) == 0 || (digest != 0 && digest == w->risk->digest))
         waiter_answer(w, true);
     else

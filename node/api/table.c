@@ -242,6 +242,7 @@ static const struct method methods[] = {
     CALL("peer.digest", MEMBER, TELLS, HEAR(digest), INTEGER("position"), INTEGER("digest")),
     CALL("peer.exposed", MEMBER, TELLS, HEAR(exposed), INTEGER("incarnation"), TEXT("text"),
          BOOL("old_monitor"), TEXT("trouble"), TEXTS("misses")),
+    CALL("peer.lacks", MEMBER, TELLS, HEAR(lacks), NEEDS(LIST, "lacks")),
     CALL("peer.listed", MEMBER, TELLS, HEAR(listed), TEXT("keys")),
     CALL("peer.majority_ends", MEMBER, TELLS, HEAR(majority_ends)),
 };

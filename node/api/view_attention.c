@@ -10,6 +10,7 @@
 #include "node/peers.h"
 #include "node/replica.h"
 #include "node/space.h"
+#include "node/standby.h"
 #include "node/stories/silences.h"
 
 /* ------------------------------------------------------------------ facts */
@@ -92,6 +93,7 @@ static struct attention_facts gather(const struct view *v, uint64_t now_ms, stru
         .as_of_ms = view_copy_as_of_ms(v),
         .has_data = view_copy_has_data(v),
         .read_only = space_is_lacking(v->cluster, v->consensus, lack, TEXT_BYTES) ? lack : NULL,
+        .lacks = standby_lacks(v->standby),
         .copies_differ = replica_split(v->replica),
         .open_at = view_open_at(v, arena_alloc(a, TEXT_BYTES), TEXT_BYTES)};
 

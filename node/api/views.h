@@ -28,6 +28,7 @@ struct view {
     const struct config *config;
     const struct replica *replica;
     const struct exposure *exposure;
+    const struct standby *standby;
     const struct marks *marks;
     const struct loop_gap *gap;
     const struct peers *peers;

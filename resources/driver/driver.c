@@ -458,8 +458,11 @@ static int answer_standby(struct driver *d, const struct driver_ops *ops)
     d->question = standby_read_question(&d->arena);
     if (d->question == NULL || !take_order(d, d->question, true))
         return 2;
-    if (ops->could_start != NULL && ops->could_start(d) != DRIVER_DONE)
-        puts(answer.text);
+    const char *lack = ops->could_start != NULL && ops->could_start(d) != DRIVER_DONE
+                           ? answer.text
+                           : standby_lacks_secret(d->question, &d->call);
+    if (lack != NULL)
+        puts(lack);
     return 0;
 }
 

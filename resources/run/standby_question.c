@@ -1,9 +1,13 @@
 #include "resources/run/standby_question.h"
 
+#include <errno.h>
 #include <limits.h>
+#include <pwd.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/script_flaw.h"
 #include "net/msgpack.h"
 #include "resources/run/hold_mount_table.h"
 
@@ -48,15 +52,73 @@ static const char *resolve(const char *path, struct arena *a)
     return done[0] != '\0' ? done : "/";
 }
 
+/* Return whether `path` is where only packages and administrators put programs. */
+static bool is_installed_program(const char *path)
+{
+    static const char *const places[] = {"/bin",      "/sbin",          "/usr/bin",
+                                         "/usr/sbin", "/usr/local/bin", "/usr/local/sbin"};
+
+    for (size_t i = 0; i < sizeof places / sizeof places[0]; i++)
+        if (path_is_within(path, places[i]))
+            return true;
+    return false;
+}
+
 bool standby_may_be_provided(const struct value *question, const char *path)
 {
     const struct value *mounts = value_get_array(question, "mounts");
     bool provided = value_is_true(question, "has_maker");
     struct arena a = {0};
 
-    for (uint32_t i = 0; !provided && path != NULL && mounts != NULL && i < mounts->len; i++)
+    if (path == NULL)
+        return provided;
+    path = resolve(path, &a);
+    provided = provided && !is_installed_program(path);
+    for (uint32_t i = 0; !provided && mounts != NULL && i < mounts->len; i++)
         provided = mounts->items[i].type == VALUE_STR &&
-                   path_is_within(resolve(path, &a), resolve(mounts->items[i].str, &a));
+                   path_is_within(path, resolve(mounts->items[i].str, &a));
     arena_release(&a);
     return provided;
+}
+
+const char *standby_lacks_file(const struct value *question, const char *what, const char *path,
+                               struct arena *a)
+{
+    /* Other errors prove nothing: an NFS server may deny root what it allows the service's user. */
+    if (path[0] != '/' || access(path, F_OK) == 0 || (errno != ENOENT && errno != ENOTDIR) ||
+        standby_may_be_provided(question, path))
+        return NULL;
+    return arena_printf(a, "%s %s does not exist", what, path);
+}
+
+const char *standby_lacks_program(const struct value *question, const char *path, struct arena *a)
+{
+    struct stat file;
+
+    if (path[0] != '/' || standby_may_be_provided(question, path))
+        return NULL;
+    if (stat(path, &file) != 0)
+        return standby_lacks_file(question, "the program", path, a);
+    bool is_executable =
+        S_ISREG(file.st_mode) && (file.st_mode & (S_IXUSR | S_IXGRP | S_IXOTH)) != 0;
+    const char *flaw = is_executable ? script_flaw(path) : "is not executable";
+    return flaw != NULL ? arena_printf(a, "the program %s %s", path, flaw) : NULL;
+}
+
+const char *standby_lacks_secret(const struct value *question, struct arena *a)
+{
+    const struct value *files = value_get_array(question, "secret_files");
+    const char *lack = NULL;
+
+    for (uint32_t i = 0; lack == NULL && files != NULL && i < files->len; i++)
+        if (files->items[i].type == VALUE_STR)
+            lack = standby_lacks_file(question, "the secret file", files->items[i].str, a);
+    return lack;
+}
+
+const char *standby_lacks_user(const char *user, struct arena *a)
+{
+    if (user[0] == '\0' || getpwnam(user) != NULL)
+        return NULL;
+    return arena_printf(a, "the user %s does not exist", user);
 }

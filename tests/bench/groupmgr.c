@@ -611,7 +611,7 @@ static void measure_forecast(struct bench *b)
     if (cluster_read(tree, &copy) != 0)
         exit(1);
     double read = seconds();
-    forecast_make(copy, 1, &arena, &forecast);
+    forecast_make(copy, NULL, 1, &arena, &forecast);
     tell(b, "forecast of a node's loss: the rehearsal", (seconds() - read) * 1e3, "ms", 0);
     cluster_free(copy);
     tell(b, "  with its copy of the state", (seconds() - start) * 1e3, "ms", 0);

@@ -19,6 +19,7 @@
 #include "resources/types/ocf/commands.h"
 #include "resources/types/ocf/controls.h"
 #include "resources/types/ocf/last_resort.h"
+#include "resources/types/ocf/standby.h"
 #include "resources/types/ocf/tools.h"
 
 enum {
@@ -457,6 +458,7 @@ int main(int argc, char **argv)
         .check = ocf_check,
         .clean_up = ocf_clean_up,
         .control = ocf_control,
+        .could_start = ocf_could_start,
         .command = commands_run,
     };
 

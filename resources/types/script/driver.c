@@ -13,6 +13,7 @@
 #include "resources/driver/driver.h"
 #include "resources/driver/program.h"
 #include "resources/driver/secrets.h"
+#include "resources/run/standby_question.h"
 
 static const char *const *environment(struct driver *d, const char *verb, uint32_t time_ms)
 {
@@ -214,6 +215,15 @@ static int script_control(struct driver *d, uint32_t function, uint32_t time_ms)
     });
 }
 
+static enum driver_outcome script_could_start(struct driver *d)
+{
+    const char *lack = standby_lacks_user(driver_text(d, "User"), &d->call);
+
+    if (lack == NULL)
+        lack = standby_lacks_program(d->question, driver_text(d, "ScriptFilepath"), &d->call);
+    return lack == NULL ? DRIVER_DONE : driver_say(DRIVER_NOT_HERE, ERROR_NOT_FOUND, "%s", lack);
+}
+
 int main(int argc, char **argv)
 {
     static const struct driver_ops ops = {
@@ -223,6 +233,7 @@ int main(int argc, char **argv)
         .check = script_check,
         .clean_up = script_clean_up,
         .control = script_control,
+        .could_start = script_could_start,
     };
 
     return driver_main(argc, argv, &ops);

@@ -1,0 +1,18 @@
+/* Simulated nodes run no standby checks (node/standby.h). */
+#include "node/standby.h"
+
+struct standby *standby_open(const struct standby_config *config)
+{
+    (void)config;
+    return NULL;
+}
+
+void standby_close(struct standby *s)
+{
+    (void)s;
+}
+
+void standby_free(struct standby *s)
+{
+    (void)s;
+}

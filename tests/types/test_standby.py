@@ -1,0 +1,85 @@
+"""A node that could not take over needs attention before it is needed."""
+import subprocess
+
+import msgpack
+import pytest
+from hosts import BUILD, cluster, wait_for
+
+SERVER = "#!/bin/sh\nexec sleep 9999\n"
+
+
+def lack(program, kind, properties, env=None, **more):
+    question = {"type": kind, "dir": "/", "properties": properties, **more}
+    return subprocess.run([BUILD / program, "could-start"], input=msgpack.packb(question), env=env,
+                          check=True, stdout=subprocess.PIPE).stdout.decode()
+
+
+def process_lack(properties, **more):
+    return lack("holdfast-monitor", "Generic Application", {"CommandLine": "sleep 1", **properties},
+                **more)
+
+
+@pytest.mark.parametrize("name, value, expected", [
+    ("CommandLine", "exec /absent/server -f", "the program /absent/server does not exist"),
+    ("CommandLine", "absent-server -f 2>&1", "the program absent-server is not in PATH"),
+    ("CommandLine", "/etc/passwd", "the program /etc/passwd is not executable"),
+    ("CommandLine", "/absent/server || sleep 1", ""),
+    ("CommandLine", "cd /tmp && sleep 1", ""),
+    ("CommandLine", "A=1 $SERVER", ""),
+    ("CurrentDirectory", "/absent", "the directory /absent does not exist"),
+    ("EnvironmentFiles", ["/absent"], "the environment file /absent does not exist"),
+    ("EnvironmentFiles", ["-/absent"], ""),
+    ("User", "absent", "the user absent does not exist"),
+    ("Group", "absent", "the user group absent does not exist")])
+def test_what_a_process_lacks(name, value, expected):
+    assert process_lack({name: value}).strip() == expected
+
+
+def test_what_the_group_provides_is_no_lack(tmp_path):
+    (tmp_path / "link").symlink_to("data/../data/bin")
+    linked = {"CommandLine": f"{tmp_path}/link/server"}
+    assert process_lack(linked, mounts=[f"{tmp_path}/dat"])
+    assert not process_lack(linked, mounts=[f"{tmp_path}/data/"])
+    assert not process_lack(linked, has_maker=True)
+    assert process_lack({"CommandLine": "/usr/sbin/absent"}, has_maker=True)
+
+
+def test_scripts_and_agents_are_checked_without_a_run(tmp_path):
+    path = tmp_path / "resource.d/heartbeat/Filesystem"
+    script = ("drivers/script", "script", {"ScriptFilepath": str(path)})
+    agent = ("drivers/ocf", "ocf:heartbeat:Filesystem", {"device": "/dev/absent/lv"},
+             {"OCF_ROOT": str(tmp_path)})
+    assert lack(*script) and lack(*agent, has_maker=True)
+    path.parent.mkdir(parents=True)
+    path.write_text(f"#!/bin/sh\n: >{tmp_path}/ran\n")
+    path.chmod(0o755)
+    assert not lack(*script) and not lack(*agent, has_maker=True)
+    assert "/dev/absent/lv" in lack(*agent)
+    assert "secret file /absent" in lack(*script, secret_files=["/absent"])
+    assert not (tmp_path / "ran").exists()
+
+
+def test_a_missing_program_needs_attention_until_it_is_installed():
+    with cluster(3) as (n1, n2, n3):
+        def status():
+            return n3.holdfast("cluster", "status")
+
+        def risk():
+            return n3.holdfast("watch", "--once")
+
+        n1.write("/usr/local/sbin/server", SERVER, 0o755)
+        n1.write("/srv/made", SERVER, 0o755)
+        n1.sh("""holdfast group create web
+            holdfast resource create web/made --type process CommandLine=/srv/made
+            holdfast resource create web/app --type process CommandLine=/usr/local/sbin/server
+            holdfast resource depend made --on app
+            holdfast resource owners app set n1 n2
+            holdfast group online web --node n1 --wait""")
+        item = ("node n2 could not start resource app of group web: "
+                "the program /usr/local/sbin/server does not exist")
+        wait_for(lambda: item in status(), "the lack is shown")
+        assert "node n3 could not" not in status()
+        wait_for(lambda: "If n1 fails now, web cannot start again" in risk(), "the risk is shown")
+        n2.write("/usr/local/sbin/server", SERVER, 0o755)
+        wait_for(lambda: "could not start" not in status(), "the lack has passed")
+        wait_for(lambda: "Any one node may fail" in risk(), "the risk has passed")
