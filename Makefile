@@ -149,7 +149,7 @@ PLAINNET  := $(call objects,$(wildcard net/rpc*.c net/msgpack*.c) net/address.c 
 # names the libraries that it needs, as pkg-config knows them.
 DRIVER_NAMES := $(patsubst resources/types/%/driver.c,%,$(wildcard resources/types/*/driver.c))
 DRIVERS      := $(addprefix $(OUT)/drivers/,$(DRIVER_NAMES))
-DRIVER_KIT   := $(call objects,$(wildcard resources/driver/*.c resources/run/hold*.c resources/run/standby_question.c) $(TYPES_DATA) \
+DRIVER_KIT   := $(call objects,$(wildcard resources/driver/*.c resources/run/hold*.c resources/types/standby_question.c) $(TYPES_DATA) \
     $(addprefix resources/run/,cgroup.c cgroup_limits.c credentials.c exec_user.c log_name.c log_owner.c \
         log_secrets.c netlink.c realtime.c secrets.c self.c tree.c) net/msgpack.c net/msgpack_scan.c)
 driver_own   = $(call objects,$(filter-out $(TYPES_DATA),$(wildcard resources/types/$(1)/*.c)))

@@ -1,4 +1,4 @@
-/* One standby check: writes the question (resources/run/standby_question.h), and runs the program
+/* One standby check: writes the question (resources/types/standby_question.h), and runs the program
  * that answers it. That is the type's driver, or the monitor's program for a process.
  *
  * The question depends only on settings, not on what runs where. Otherwise a failover could look

@@ -17,7 +17,7 @@
 #include "net/msgpack.h"
 #include "resources/driver/secrets.h"
 #include "resources/run/guardian.h"
-#include "resources/run/standby_question.h"
+#include "resources/types/standby_question.h"
 
 enum { WATCHED_MAX = 4, UNDO_GROWTH = 4, UNDO_ENOUGH_MS = 60000 };
 enum { RESERVE_PARTS = 10, RESERVE_MS_MAX = 1000 }; /* See driver_stop_ms(). */

@@ -9,7 +9,7 @@
  *    state_paths, kill_after_ms, must_stop, run, last_run}
  *
  * The daemon starts `PROGRAM could-start` with such an order on standard input
- * (resources/run/standby_question.h). The driver prints what this node lacks, or nothing.
+ * (resources/types/standby_question.h). The driver prints what this node lacks, or nothing.
  *
  * The first order is that to come online. After an upgrade a monitor is older than the drivers
  * that it starts: numbers stay, members are only added at the end, and each side ignores what it

@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "resources/run/standby_question.h"
+#include "resources/types/standby_question.h"
 #include "resources/types/types.h"
 
 struct inquiry {

@@ -6,8 +6,8 @@
  *   secret_files  the files that hold its secrets
  *
  * These functions may block. */
-#ifndef HOLDFAST_RESOURCES_RUN_STANDBY_QUESTION_H
-#define HOLDFAST_RESOURCES_RUN_STANDBY_QUESTION_H
+#ifndef HOLDFAST_RESOURCES_STANDBY_QUESTION_H
+#define HOLDFAST_RESOURCES_STANDBY_QUESTION_H
 
 #include "base/value.h"
 

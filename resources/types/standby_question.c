@@ -1,4 +1,4 @@
-#include "resources/run/standby_question.h"
+#include "resources/types/standby_question.h"
 
 #include <errno.h>
 #include <limits.h>
