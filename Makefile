@@ -683,7 +683,7 @@ bench:
 # Whole clusters in one process on a virtual clock (docs/internals/simulation.md). The product
 # is compiled once more, with redirect.h in front of it, and linked with what
 # tests/sim puts in the place of libuv, sockets, disk and clocks.
-SIM_PRODUCT := $(filter-out base/memory.c base/clock.c base/log.c base/reset_mark.c base/dying_mark.c base/forked.c base/heap_copy.c base/aside.c base/log_file.c base/log_journal.c base/log_line.c base/log_writer.c,$(wildcard base/*.c)) \
+SIM_PRODUCT := $(filter-out base/memory.c base/clock.c base/log.c base/reset_mark.c base/stop_mark.c base/dying_mark.c base/forked.c base/heap_copy.c base/aside.c base/log_file.c base/log_journal.c base/log_line.c base/log_writer.c,$(wildcard base/*.c)) \
     $(call sources,groupmgr) net/msgpack.c net/msgpack_scan.c net/address.c net/voucher.c \
     $(addprefix net/,guest.c proof.c proof_params.c token.c) \
     $(filter-out %/acked.c %/aio.c %/disk_check.c %/segments.c %/room.c %/lent_socket.c %/heap.c %/small_pool.c %/history.c %/offline_log.c,$(wildcard consensus/*.c)) \

@@ -8,6 +8,7 @@
 #include "base/error.h"
 #include "base/log.h"
 #include "base/memory.h"
+#include "base/stop_mark.h"
 #include "node/credential.h"
 #include "node/daemon_private.h"
 #include "node/farewell.h"
@@ -271,6 +272,11 @@ static void on_consensus_closed(void *data)
 
 void daemon_close(struct daemon *d)
 {
+    const struct node *self = cluster_node(replica_cluster(d->replica), d->self);
+
+    if (d->exit_status == EXIT_ORDERLY)
+        stop_mark_set(d->config->socket,
+                      self != NULL && self->paused ? STOP_MARK_PAUSED : STOP_MARK_STOPPED);
     keyring_watch(d->keyring, NULL, NULL);
     loop_gap_close(&d->gap);
     aio_room_close(&d->aio_room);
@@ -411,6 +417,7 @@ void daemon_start(struct daemon *d, struct config *config)
     relay_set_space(d->relay, d->space);
     fence_start(d->fence, d->consensus);
     api_start(d->api, d->consensus);
+    stop_mark_set(config->socket, STOP_MARK_NONE);
     keyring_watch(d->keyring, daemon_on_keys, d);
     daemon_on_keys(d);
     open_signals(d);

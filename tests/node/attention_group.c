@@ -190,6 +190,19 @@ Test(attention_group, a_running_resource_has_lost_a_required_property)
     care_expect(&t, key_of("group-unstartable", "db"), "CommandLine");
 }
 
+Test(attention_group, a_node_that_has_refused_a_start_is_no_standby)
+{
+    care_group(&t, "db", NULL, 0);
+    order(COMMAND_GROUP_OFFLINE, "db");
+    care_report(&t, "db", REPORT_OFFLINE, NULL);
+    order(COMMAND_GROUP_ONLINE, "db");
+    care_report(&t, "db", REPORT_CANNOT_ONLINE_HERE, "no link");
+    care_report(&t, "db", REPORT_ONLINE, NULL);
+    care_expect(&t, "standby-unfit:1", "node a could not start resource db of group db");
+    care_node_lost(&t, A);
+    cr_expect_null(care_find(&t, "standby-unfit:1"));
+}
+
 Test(attention_group, the_next_failure_is_the_last)
 {
     care_group(&t, "db", "RestartThreshold", 0);

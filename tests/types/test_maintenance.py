@@ -65,6 +65,20 @@ def test_what_was_repaired_is_not_restarted_and_is_watched_again(node):
         mount.wait("Failed")
 
 
+def test_drivers_that_keep_dying_stop_nothing(node):
+    with new_disk(node) as disk:
+        mount = in_maintenance(node, disk)
+        killed = set()
+        for _ in range(3):  # Outside maintenance, the third fails the resource.
+            (driver,) = wait_for(lambda: set(mount.drivers()) - killed, "a driver runs")
+            killed.add(driver)
+            node.sh(f"kill -KILL {driver}")
+        wait_for(lambda: set(mount.drivers()) - killed, "the next driver runs")
+        disturb(mount, 'mount -o remount,ro "$D"')
+        mount.do("offline", "Offline")
+        assert not mount.is_mounted()
+
+
 def test_the_end_of_the_lease_still_unmounts():
     with cluster(1, lease_ms=None) as (n1,), new_disk(n1) as disk:
         mount = in_maintenance(n1, disk)

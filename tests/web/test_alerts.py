@@ -204,6 +204,18 @@ def test_what_is_over_within_the_delay_or_only_a_notice_is_not_told(cluster, box
         box.wait(kind="node-paused", state="ends")
 
 
+def test_a_daemon_that_was_stopped_is_not_critical_but_a_dead_one_is(box):
+    box.program("note", box.note)
+    with Cluster(1) as cluster:
+        cluster.script("stop", "n1")
+        with box.web(cluster, "n1"):
+            assert box.wait(kind="daemon-gone")["severity"] == "warning"
+            cluster.script("start", "n1")
+            box.wait(kind="daemon-gone", state="ends")
+            cluster.script("kill", "n1")
+            box.wait(kind="daemon-gone", severity="critical")
+
+
 def test_planned_maintenance_is_one_warning_and_no_lost_daemon(cluster, box):
     box.program("note", box.note)
     with tellers(box, cluster, ("n1", "n2")) as webs:

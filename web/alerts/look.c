@@ -6,6 +6,7 @@
 #include "base/clock.h"
 #include "base/error.h"
 #include "base/memory.h"
+#include "base/stop_mark.h"
 #include "definition/tree.h"
 #include "net/msgpack.h"
 #include "web/config.h"
@@ -93,6 +94,20 @@ static void note_drain(const struct web *web, struct look_memory *m, const struc
         m->is_drained = value_is_true(node, "paused") && value_number(node, "groups") == 0;
 }
 
+static void add_daemon_gone(const struct web_config *config, const char *why, struct arena *a,
+                            struct look *l)
+{
+    enum stop_mark mark = stop_mark_get(config->socket);
+    bool was_stopped = mark != STOP_MARK_NONE;
+    const char *title = arena_printf(a, "the daemon of %s %s", config->node,
+                                     was_stopped ? "was stopped" : "does not answer");
+    const struct value item = message_own_item(a, &l->teller, DAEMON_GONE,
+                                               was_stopped ? "warning" : "critical", title, why);
+
+    if (mark != STOP_MARK_PAUSED && is_severe_enough(&item, config->alert_severity))
+        tree_append(a, &l->items, item);
+}
+
 void look_take(const struct web *web, struct look_memory *m, struct arena *a, struct look *ret)
 {
     const struct web_config *config = web->config;
@@ -108,12 +123,9 @@ void look_take(const struct web *web, struct look_memory *m, struct arena *a, st
     l.teller = (struct teller){m->cluster, config->node, page_url(config, a),
                                has_daemon ? value_number(answer, "index") : 0, clock_wall_ms()};
     if (!has_daemon) {
-        const char *title = arena_printf(a, "the daemon of %s does not answer", config->node);
-
         /* Nothing ran on a drained node. The other nodes tell whether it is off as planned. */
         if (!m->is_drained)
-            tree_append(a, &l.items,
-                        message_own_item(a, &l.teller, DAEMON_GONE, "critical", title, why));
+            add_daemon_gone(config, why, a, &l);
         *ret = l;
         return;
     }

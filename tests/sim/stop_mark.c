@@ -1,0 +1,8 @@
+/* No holdfast-web reads the mark of a simulated daemon. */
+#include "base/stop_mark.h"
+
+void stop_mark_set(const char *socket, enum stop_mark mark)
+{
+    (void)socket;
+    (void)mark;
+}
