@@ -61,6 +61,9 @@ bool toml_scanner_init(struct toml_scanner *s, const char *text, size_t len, str
             return toml_refuse(s, "the text is not UTF-8", "save the file as UTF-8");
         if (code == '\r' && at + 1 < len && text[at + 1] == '\n')
             continue;
+        if (code == '\r')
+            return toml_refuse(s, "the line ends with a carriage return alone",
+                               "save the file with the line endings of Unix or Windows");
         if ((code < ' ' && code != '\t' && code != '\n') || code == 0x7f)
             return toml_refuse(s, arena_printf(a, "the line has the control character %u", code),
                                "remove it, or write it as \\u00XX in double quotes");

@@ -83,6 +83,11 @@ static bool read_one(struct secrets *s, struct secret given)
         close(fd);
     given.bytes = (const char *)content.data;
     given.len = content.len;
+    /* A byte order mark is no part of a password. A credential is passed on byte for byte. */
+    if (!given.is_credential && given.len >= 3 && memcmp(given.bytes, "\uFEFF", 3) == 0) {
+        given.bytes += 3;
+        given.len -= 3;
+    }
     if (error == 0)
         secrets_add(s, &given);
     else

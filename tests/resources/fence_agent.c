@@ -307,7 +307,7 @@ Test(fence_agent, a_parameter_may_come_from_a_file)
     cr_assert_not_null(strstr(c.text, "/how"), "%s", c.text);
 
     FILE *f = fopen(value + strlen("file:"), "w");
-    cr_assert(f != NULL && fputs("lie\n", f) >= 0 && fclose(f) == 0);
+    cr_assert(f != NULL && fputs("\uFEFFlie\r\n", f) >= 0 && fclose(f) == 0);
     cr_assert_eq(call_run(&c, "off", value), FENCE_DONE);
     cr_assert_eq(call_run(&c, "status", ""), FENCE_DONE); /* Still on: it was told to lie. */
 
