@@ -254,8 +254,10 @@ static void on_warned(const char *text, void *data)
 {
     struct handler *h = data;
 
-    if (h->warning[0] == '\0')
-        snprintf(h->warning, sizeof h->warning, "%s", text);
+    if (h->warning[0] != '\0')
+        return;
+    snprintf(h->warning, sizeof h->warning, "%s", text);
+    h->context->events->notice(0, true, text, h->context->data);
 }
 
 /* Keep PendingTimeout from running out while the time lasts that the service has asked for. */
