@@ -124,7 +124,7 @@ GROUPMGR  := $(call objects,$(call sources,groupmgr))
 CONSENSUS := $(call objects,$(call sources,consensus))
 # The descriptions of the types and the parsers of their properties are pure: every program may link them.
 TYPES_DATA := resources/types/types.c resources/types/properties.c resources/types/encoding.c \
-    $(wildcard resources/types/*/type.c resources/types/*/given*.c)
+    $(wildcard resources/types/*/type.c resources/types/*/given*.c) resources/run/probe_read.c resources/run/rlimits.c
 # A type's folder without a driver.c holds a handler that is a part of the monitor.
 HANDLERS  := $(filter-out $(patsubst %driver.c,%,$(wildcard resources/types/*/driver.c)),$(wildcard resources/types/*/))
 HANDLERS  := $(wildcard $(addsuffix *.c,$(HANDLERS)))

@@ -53,6 +53,11 @@ const char *measure_word_of(const struct measure *m, uint32_t number)
     return NULL;
 }
 
+bool measure_takes_minus_one(const struct measure *m, uint32_t max)
+{
+    return measure_word_of(m, UINT32_MAX) != NULL || (m->unit == UNIT_NONE && max == UINT32_MAX);
+}
+
 /* ---------------------------------------------------------------- reading */
 
 static bool read_word(const struct measure *m, const char *text, int64_t *ret)
@@ -72,19 +77,31 @@ static bool read_amount(const struct measure *m, const char *text, int64_t *ret)
     bool negative = *text == '-';
     const char *s = text + negative;
     const struct scale *given;
-    uint64_t amount = 0;
+    uint64_t amount = 0, divisor = 1;
 
     if (*s < '0' || *s > '9')
         return false;
     for (; *s >= '0' && *s <= '9' && amount < AMOUNT_MAX; s++)
         amount = 10 * amount + (uint64_t)(*s - '0');
+    if (s[0] == '.' && s[1] >= '0' && s[1] <= '9')
+        for (s++; *s >= '0' && *s <= '9' && amount < AMOUNT_MAX && divisor < AMOUNT_MAX; s++) {
+            amount = 10 * amount + (uint64_t)(*s - '0');
+            divisor *= 10;
+        }
+    /* In many countries 3.000 is three thousand. */
+    if (divisor == 1000 && amount > 0 && amount % divisor == 0)
+        return false;
     s += strspn(s, " ");
     if (*s != '\0') {
         given = m->unit != UNIT_NONE ? scale_find(s) : NULL;
-        if (given == NULL || amount * given->ms % scale_of(m->unit)->ms != 0)
+        if (given == NULL)
             return false;
-        amount = amount * given->ms / scale_of(m->unit)->ms;
+        amount *= given->ms;
+        divisor *= scale_of(m->unit)->ms;
     }
+    if (amount % divisor != 0)
+        return false;
+    amount /= divisor;
     *ret = negative ? -(int64_t)amount : (int64_t)amount;
     return amount <= UINT32_MAX;
 }

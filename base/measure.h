@@ -27,10 +27,13 @@ const char *measure_unit_name(enum measure_unit unit);
 uint32_t measure_unit_ms(const char *name);
 /* Get the word for `number`; NULL if it has none. */
 const char *measure_word_of(const struct measure *m, uint32_t number);
+/* Return whether -1 stands for UINT32_MAX, as on Windows, in a setting of at most `max`. It does if
+ * that number has a word such as "never", or is a count that is never reached. */
+bool measure_takes_minus_one(const struct measure *m, uint32_t max);
 
-/* Read the number that `text` stands for: a word, a time in whole units (500ms, 30s,
- * 3min, 2h, 1d, also with a minus), a plain number, or what measure_text() writes. False
- * if it is none of these. */
+/* Read the number that `text` stands for: a word, a time (500ms, 0.5s, 3min, 2h, 1d, also with a
+ * minus), a plain number, or what measure_text() writes. False if it is none of these, or no whole
+ * number of the unit of `m`. */
 bool measure_read(const struct measure *m, const char *text, int64_t *ret);
 /* Describe what measure_read() accepts: "none, restart, failover, or a number", "a whole
  * number of ms, or a time such as 30s". */

@@ -90,6 +90,29 @@ static void print_effects(struct cli *cli, const struct value *effects)
     table_release(&t);
 }
 
+static void print_transitions(struct cli *cli, const struct value *transitions)
+{
+    static const struct column columns[] = {
+        {.title = "ACTION"}, {.title = "RESOURCE"}, {.title = "NODE"}};
+    struct arena *a = &cli->arena;
+    struct table t;
+
+    if (transitions->len == 0)
+        return;
+    fputc('\n', cli->io->out);
+    table_init(&t, a, columns, 3);
+    for (uint32_t i = 0; i < transitions->len; i++) {
+        const struct value *e = &transitions->items[i];
+
+        table_add(&t, text_field(a, e, "action"));
+        table_add(&t,
+                  arena_printf(a, "%s/%s", text_field(a, e, "group"), text_field(a, e, "name")));
+        table_add(&t, text_field(a, e, "node"));
+    }
+    table_print(&t, cli);
+    table_release(&t);
+}
+
 void plan_print_warnings(struct cli *cli, const struct planned *p)
 {
     struct value unmet = planned_unmet(&cli->arena, p);
@@ -113,6 +136,7 @@ void plan_print(struct cli *cli, const struct planned *p)
         print_difference(cli, p, &p->plan.differences[i]);
         counts[p->plan.differences[i].kind]++;
     }
+    print_transitions(cli, &p->transitions);
     print_effects(cli, &p->effects);
     fprintf(out, "\n%u to create, %u to change, %u to delete", counts[DIFFERENCE_NEW],
             counts[DIFFERENCE_CHANGED], counts[DIFFERENCE_DELETED]);

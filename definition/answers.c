@@ -93,6 +93,7 @@ static bool read_groups(struct remote *r, const struct value *only, struct clust
     struct value groups;
     bool ok = read_names(r, "group.list", &groups);
 
+    all->group_count = groups.len;
     for (uint32_t i = 0; ok && i < groups.len; i++) {
         const char *name = tree_text_at(&groups.items[i], "name");
 

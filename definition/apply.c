@@ -111,12 +111,18 @@ static bool await_earlier_stops(struct remote *r, const struct planned *p)
     return await_rest(r, &groups) && (p->risk_running_twice || earlier_stops_check(r, p));
 }
 
+static bool exists_already(uint32_t code)
+{
+    return code == ERROR_OBJECT_ALREADY_EXISTS;
+}
+
 static bool take_step(struct remote *r, struct planned *p, const struct step *step)
 {
     struct arena a = {0};
     struct remote_call call = {.method = step->method,
                                .params = TREE_MAP,
                                .changing = true,
+                               .tolerates = step_is_creation(step) ? exists_already : NULL,
                                .about = planned_object(&a, step->noun, step->name)};
     const struct value *answer;
     uint64_t expect = condition_of(p, step);
@@ -126,6 +132,9 @@ static bool take_step(struct remote *r, struct planned *p, const struct step *st
     if (expect != 0)
         tree_put(&a, &call.params, "expect", tree_number((int64_t)expect));
     bool ok = r->call(r, &call, &a, &answer);
+    if (!ok && call.refused != 0)
+        r->refuse(r, call.about, call.refused, "somebody has created it since the plan was made",
+                  CREATED_MEANWHILE_REMEDY);
     if (ok) {
         p->indexes[p->steps_done] = value_number(answer, "index");
         conditions_follow(p, step, p->indexes[p->steps_done]);
@@ -134,6 +143,12 @@ static bool take_step(struct remote *r, struct planned *p, const struct step *st
         warnings_take(r, p, call.about, tree_text_at(answer, "warning"));
     arena_release(&a);
     return ok;
+}
+
+bool step_is_creation(const struct step *step)
+{
+    return strcmp(step->method, "group.create") == 0 ||
+           strcmp(step->method, "resource.create") == 0;
 }
 
 bool step_is_start(const struct step *step)

@@ -19,7 +19,10 @@ bool remote_get(struct remote *r, const char *noun, const char *name, struct are
  * is that of cluster.get, which is read first. (answers.c) */
 uint64_t answers_index(const struct cluster_answers *answers);
 
+#define CREATED_MEANWHILE_REMEDY "apply the file again; somebody else may be applying it just now"
+
 /* (apply.c) */
+bool step_is_creation(const struct step *step); /* Of a group or resource. */
 bool step_is_start(const struct step *step);
 bool step_is_stop(const struct step *step);
 /* Sleep for `*pause_ms`, and make the next pause longer. Fails if the time is over. */
@@ -47,6 +50,11 @@ void step_failure_tell(struct remote *r, const struct step_failure *f);
 
 /* Rehearse the steps, and fill in what comes of them. (rehearsal.c) */
 bool planned_rehearse(struct remote *r, struct planned *p, const struct cluster_answers *answers);
+
+/* Add the starts and stops in `answer` of whatif.run. (transitions.c) */
+void transitions_take(struct arena *a, struct planned *p, const struct value *answer);
+/* Drop repetitions, and warn if the list is incomplete. (transitions.c) */
+void transitions_finish(struct arena *a, struct planned *p);
 
 /* Correct the goals' shortfalls by the rehearsal, and fill in `unstarted`. (shortfall.c) */
 void shortfalls_settle(struct arena *a, struct planned *p);

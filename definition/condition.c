@@ -68,7 +68,7 @@ void conditions_gather(struct arena *a, struct planned *p, const struct cluster_
     for (unsigned i = 0; i < p->plan.step_count; i++) {
         const struct step *step = &p->plan.steps[i];
 
-        if (is_call(step, "group.create") || is_call(step, "resource.create"))
+        if (step_is_creation(step))
             add(a, p, (struct expectation){step->noun, step->name, 0, 0});
     }
     qsort(p->expectations, p->expectation_count, sizeof *p->expectations, expectation_compare);

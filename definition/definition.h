@@ -22,6 +22,7 @@ struct cluster_answers {
     struct value resources; /* resource.list; names suffice. Only for a plan. */
     struct value types;     /* A map: type.get for each name of definition_members(); nil for a
                              * type that exists and cannot be described. */
+    uint32_t group_count;   /* Of the whole cluster. Only for a plan. */
 };
 
 /* Get the names of the members of families (ocf:...) that `tree` or the groups of `answers` use,
@@ -87,6 +88,7 @@ struct plan {
     unsigned difference_count;
     struct step *steps; /* In the order in which to take them. */
     unsigned step_count;
+    struct value warnings; /* An array of texts: resources that were probably renamed. */
 };
 
 /* The first reason why a tree cannot be applied. It quotes no secret. */

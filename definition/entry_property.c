@@ -41,11 +41,14 @@ static const char *take_number(struct arena *a, const struct property_info *info
 
     if (v->type == VALUE_UINT || v->type == VALUE_INT)
         number = v->integer;
+    else if (v->type == VALUE_REAL && v->real >= INT32_MIN && v->real <= UINT32_MAX &&
+             (double)(int64_t)v->real == v->real)
+        number = (int64_t)v->real;
     else if (v->type == VALUE_BOOL && info->max == 1)
         number = v->boolean;
     else if (v->type != VALUE_STR || !measure_read(&info->measure, v->str, &number))
         return arena_printf(a, "%s must be %s", info->name, measure_wants(a, &info->measure));
-    if (number == -1 && !info->is_signed && measure_word_of(&info->measure, UINT32_MAX) != NULL)
+    if (number == -1 && measure_takes_minus_one(&info->measure, info->max))
         number = UINT32_MAX;
     bool has_word = number >= 0 && number <= UINT32_MAX &&
                     measure_word_of(&info->measure, (uint32_t)number) != NULL;

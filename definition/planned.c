@@ -113,6 +113,7 @@ struct value planned_document(struct arena *a, const struct planned *p, bool app
     tree_put(a, &document, "differences", differences);
     tree_put(a, &document, "steps", steps);
     tree_put(a, &document, "groups", groups);
+    tree_put(a, &document, "resources", p->transitions);
     tree_put(a, &document, "unmet", planned_unmet(a, p));
     tree_put(a, &document, "warnings", p->warnings);
     tree_put(a, &document, "rehearsed", tree_bool(p->is_rehearsed));

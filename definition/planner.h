@@ -26,6 +26,7 @@ struct planner {
     struct definition_fault *fault;
     struct definition present;
     const struct entries *networks;   /* The networks that the file wants. */
+    const struct entries *groups;     /* The groups that the file names. */
     struct value groups_of_resources; /* A sorted map, for the whole cluster. */
     struct plan plan;
     const char *group;           /* The group whose steps are being made, or NULL. */
@@ -59,5 +60,11 @@ bool planner_properties(struct planner *p, const struct entry *want, const struc
 
 /* Plan a group and its resources. (steps_group.c) */
 bool planner_group(struct planner *p, const struct entry *want);
+
+/* Warn of each new resource of a group that is like one which the tree lacks. (renames.c) */
+void renames_warn(struct planner *p, const struct entry *want, const struct entry *have);
+/* Get what to do if the group `want` has `resource`, which is in `group` now. (renames.c) */
+const char *renames_remedy(const struct planner *p, const struct entry *want, const char *resource,
+                           const char *group);
 
 #endif

@@ -9,6 +9,7 @@
 #include "definition/calls.h"
 #include "net/msgpack.h"
 #include "net/once.h"
+#include "resources/types/types.h"
 
 enum {
     ITEMS_MAX = 1024, /* Of whatif.run: steps, and waits among them. */
@@ -119,6 +120,8 @@ static bool report_culprit(struct remote *r, const struct planned *p, struct par
 /* Get how the definition gets round the refusal of `step`; NULL: the usual advice does. */
 static const char *way_round(const struct step *step, uint32_t code)
 {
+    if (code == ERROR_OBJECT_ALREADY_EXISTS && step_is_creation(step))
+        return CREATED_MEANWHILE_REMEDY;
     if (code == ERROR_INVALID_STATE && (value_get(&step->params, "possible") != NULL ||
                                         strcmp(step->method, "resource.remove_owner") == 0))
         return "`possible` leaves out the node on which it runs: first `holdfast group move` its "
@@ -245,6 +248,7 @@ static bool rehearse_part(struct remote *r, struct planned *p, struct part *part
 
         ok = take_replies(r, p, part, answer);
         take_effects(r, p, answer);
+        transitions_take(r->arena, p, answer);
         warnings_of_starts(r->arena, p, answer, first_warning);
         warnings_note_stops(r->arena, p, answer);
     } else if (is_misjudged(part, part->refused)) {
@@ -330,6 +334,22 @@ static bool fill_part(struct part *part, const struct plan *plan, const unsigned
     return true;
 }
 
+/* Check the values in steps that the node has not seen, as it would. */
+static bool check_values(struct remote *r, const struct planned *p)
+{
+    for (const struct step *s = p->plan.steps; s < p->plan.steps + p->plan.step_count; s++) {
+        const struct type *t = s->type != NULL ? type_find(s->type) : NULL;
+        const char *fault =
+            t != NULL ? type_values_fault(t, value_get(&s->params, "properties"), r->arena) : NULL;
+
+        if (fault != NULL) {
+            r->refuse(r, step_about(r, p, s), ERROR_INVALID_PARAMETER, fault, NULL);
+            return false;
+        }
+    }
+    return true;
+}
+
 bool planned_rehearse(struct remote *r, struct planned *p, const struct cluster_answers *answers)
 {
     struct value had = TREE_MAP;
@@ -338,7 +358,8 @@ bool planned_rehearse(struct remote *r, struct planned *p, const struct cluster_
     unsigned count;
 
     p->effects = p->deferred = p->foreseen = p->stopped = TREE_MAP;
-    p->warnings = TREE_ARRAY;
+    p->warnings = p->plan.warnings;
+    p->transitions = TREE_ARRAY;
     p->is_rehearsed = true;
     if (p->plan.step_count == 0)
         return true;
@@ -356,5 +377,6 @@ bool planned_rehearse(struct remote *r, struct planned *p, const struct cluster_
     tree_sort(&p->deferred);
     tree_sort(&p->foreseen);
     warnings_of_stops(r->arena, p);
-    return ok && warnings_of_agents(r, p);
+    transitions_finish(r->arena, p);
+    return ok && (p->is_rehearsed || check_values(r, p)) && warnings_of_agents(r, p);
 }

@@ -50,6 +50,9 @@ struct planned {
     uint64_t index; /* At which this plan was made; 0 below functional level 3. */
     struct plan plan;
     struct value effects;  /* A sorted map of the groups that change, as whatif.run tells them. */
+    /* An array of {action, name, group, node}: the starts and stops of resources, in order. */
+    struct value transitions;
+    bool lacks_transitions; /* Private to transitions.c. */
     struct value deferred; /* A sorted map of the resources whose changes wait for a start. */
     struct value stopped; /* A sorted map from the resources that the steps stop to their groups. */
     struct value unstarted; /* A sorted map of the resources with SHORTFALL_NOT_STARTED. */
@@ -86,7 +89,7 @@ bool step_is_about_state(const struct step *step);
  */
 bool planned_await(struct remote *r, const struct planned *p);
 
-/* Get {index, differences, steps, groups, unmet, warnings, rehearsed, applied} of
+/* Get {index, differences, steps, groups, resources, unmet, warnings, rehearsed, applied} of
  * docs/definitions.md. */
 struct value planned_document(struct arena *a, const struct planned *p, bool applied);
 /* Get an array of {kind, name, group, state, text}: the resources that the steps leave short of the

@@ -1,4 +1,6 @@
 /* Makes a plan: all but its groups. */
+#include <inttypes.h>
+
 #include "base/text.h"
 #include "definition/planner.h"
 
@@ -146,6 +148,26 @@ static struct value groups_of_resources(struct arena *a, const struct value *res
     return map;
 }
 
+/* Refuse a plan that adds too many objects to the `count` that exist. A rehearsal in parts would
+ * not notice that. Deletions do not help, since they come after all creations. */
+static bool check_limit(const struct planner *p, const char *noun, uint64_t count, unsigned max)
+{
+    const char *first_beyond = NULL;
+
+    for (unsigned i = 0; i < p->plan.difference_count; i++) {
+        const struct difference *d = &p->plan.differences[i];
+
+        if (d->kind == DIFFERENCE_NEW && strcmp(d->noun, noun) == 0 && count++ == max)
+            first_beyond = d->name;
+    }
+    return first_beyond == NULL ||
+           definition_refuse(
+               p->fault, first_beyond,
+               arena_printf(p->arena, "the cluster would have %" PRIu64 " %ss, and its limit is %u",
+                            count, noun, max),
+               "define fewer, or first delete others in an apply of their own");
+}
+
 bool definition_plan(struct arena *a, const struct value *tree,
                      const struct cluster_answers *answers, bool deletes, struct plan *ret,
                      struct definition_fault *fault)
@@ -162,6 +184,7 @@ bool definition_plan(struct arena *a, const struct value *tree,
     struct planner p = {.arena = a,
                         .deletes = deletes,
                         .fault = fault,
+                        .plan.warnings = TREE_ARRAY,
                         .present = definition_from_cluster(a, answers),
                         .groups_of_resources = groups_of_resources(a, &answers->resources)};
     struct definition wanted;
@@ -169,12 +192,16 @@ bool definition_plan(struct arena *a, const struct value *tree,
     if (!definition_from_tree(a, tree, answers, &p.present, &wanted, fault))
         return false;
     p.networks = &wanted.of[ENTRY_NETWORK];
+    p.groups = &wanted.of[ENTRY_GROUP];
     free_network_names(&p);
     for (size_t i = 0; i < sizeof parts / sizeof parts[0]; i++)
         for (unsigned k = 0; k < wanted.of[parts[i].kind].count; k++)
             if (!parts[i].plan(&p, &wanted.of[parts[i].kind].items[k]))
                 return false;
     planner_finish(&p);
+    if (!check_limit(&p, "group", answers->group_count, GROUPS_MAX) ||
+        !check_limit(&p, "resource", answers->resources.len, RESOURCES_MAX))
+        return false;
     *ret = p.plan;
     return true;
 }

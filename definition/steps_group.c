@@ -45,8 +45,7 @@ static bool check_resource(const struct group_plan *g, const struct entry *want,
         return definition_refuse(
             g->p->fault, want->name,
             arena_printf(a, "resource %s is in group %s", want->name, group.str),
-            arena_printf(a, "give it another name, or first `holdfast resource move` it to %s",
-                         g->want->name));
+            renames_remedy(g->p, g->want, want->name, group.str));
     if (have != NULL && !name_equal(have->type_name, want->type_name))
         return definition_refuse(g->p->fault, want->name,
                                  arena_printf(a, "resource %s has the type %s, which cannot change",
@@ -381,6 +380,8 @@ bool planner_group(struct planner *p, const struct entry *want)
     for (unsigned i = 0; i < want->resources.count; i++)
         if (!plan_resource(&g, want->in_order[i]))
             return false;
+    if (have != NULL)
+        renames_warn(p, want, have);
     plan_deletions(&g);
     plan_states(&g);
     plan_goals(&g);

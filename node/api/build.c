@@ -76,18 +76,47 @@ static uint32_t join_strings(struct building *b, const struct value *array, stru
     return 0;
 }
 
-/* Return whether `v` is a number, such as 12 for a rack, although property `name` is a text. Many
- * programs send the text "12" as a number. */
-static bool is_text_of_digits(const struct building *b, const char *name, const struct value *v)
+struct value build_whole(struct value v)
+{
+    if (v.type != VALUE_REAL || !(v.real >= INT32_MIN && v.real <= UINT32_MAX) ||
+        (double)(int64_t)v.real != v.real)
+        return v;
+    return (struct value){.type = v.real < 0 ? VALUE_INT : VALUE_UINT, .integer = (int64_t)v.real};
+}
+
+/* A text must not take a float: version 1.0 is not version 1. The type of a resource checks that
+ * for its private properties. */
+static bool may_be_number(const struct building *b, const char *name)
 {
     const struct common_property *p = b->object != 0 ? common_named(b->object, name) : NULL;
 
-    return p != NULL && p->type == PROPERTY_SZ && (v->type == VALUE_UINT || v->type == VALUE_INT);
+    return p != NULL ? p->type == PROPERTY_DWORD : b->object == OBJECT_RESOURCE;
+}
+
+/* Return whether the number `v` goes into the command as a text. Property `name` may be a text:
+ * many programs send the rack "12" as a number. Or `v` is negative, and the property is unsigned: a
+ * DWORD would lose the sign, and -5 ms would pass as 49 days. */
+static bool is_sent_as_text(const struct building *b, const char *name, const struct value *v)
+{
+    const struct common_property *p = b->object != 0 ? common_named(b->object, name) : NULL;
+
+    if (v->type == VALUE_INT)
+        return p == NULL || !p->is_signed;
+    return v->type == VALUE_UINT && p != NULL && p->type == PROPERTY_SZ;
+}
+
+static bool is_minus_one_with_meaning(const struct building *b, const char *name,
+                                      const struct value *v)
+{
+    const struct common_property *p = b->object != 0 ? common_named(b->object, name) : NULL;
+
+    return p != NULL && ((v->type == VALUE_INT && v->integer == -1) || value_is_str(v, "-1")) &&
+           measure_takes_minus_one(&common_meaning(b->object, name)->measure, p->max);
 }
 
 static uint32_t take_property(struct building *b, const struct value_pair *pair, struct property *p)
 {
-    const struct value *v = &pair->value;
+    const struct value whole = build_whole(pair->value), *v = &pair->value;
     uint32_t code = 0;
 
     if (pair->key.type != VALUE_STR || strlen(pair->key.str) != pair->key.len ||
@@ -96,7 +125,12 @@ static uint32_t take_property(struct building *b, const struct value_pair *pair,
         return ERROR_INVALID_PARAMETER;
     }
     p->name = arena_strndup(&b->arena, pair->key.str, pair->key.len);
-    if (is_text_of_digits(b, p->name, v)) {
+    if (may_be_number(b, p->name))
+        v = &whole;
+    if (is_minus_one_with_meaning(b, p->name, v)) {
+        p->type = PROPERTY_DWORD;
+        p->dword = UINT32_MAX;
+    } else if (is_sent_as_text(b, p->name, v)) {
         p->type = PROPERTY_SZ;
         p->text = v->type == VALUE_UINT ? arena_printf(&b->arena, "%" PRIu64, v->uint)
                                         : arena_printf(&b->arena, "%" PRId64, v->integer);
@@ -124,7 +158,8 @@ static uint32_t take_property(struct building *b, const struct value_pair *pair,
     }
     if (code != 0)
         snprintf(b->fault, sizeof b->fault,
-                 "property %.100s must be a text, a 32-bit number or a list of texts", p->name);
+                 "property %.100s must be a text, a whole 32-bit number or a list of texts",
+                 p->name);
     return code;
 }
 

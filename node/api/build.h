@@ -28,6 +28,9 @@ struct building {
 /* Fill b->cmd for a call that has `m->build`. Returns 0, or a code with the reason in b->fault. */
 uint32_t build_command(struct building *b, const struct method *m);
 
+/* Get a float such as 3000.0 as an integer, and any other value as it is. */
+struct value build_whole(struct value v);
+
 /* Add a sentence to b->warning. */
 void build_warn(struct building *b, const char *text);
 /* change.c: return whether a command that is answered with `code` has been accepted. */

@@ -94,6 +94,22 @@ static uint32_t check_level(struct building *b, const struct type *type, const s
     return need_level(b, known->name, known->level);
 }
 
+/* A list of one item may be stored as a text, and is shown as a list. A caller that writes that
+ * list back changes nothing, so the resource must not need a restart for it. */
+static void keep_form(struct building *b, const struct type *type, const struct property *stored)
+{
+    struct property *p = (struct property *)build_given(b, stored->name);
+
+    /* A reader may rehearse, and must not learn whether a guess of a secret is right. */
+    if (p == NULL || (b->rehearses && property_is_secret(type, p->name)))
+        return;
+    if (p->type == PROPERTY_MULTI_SZ && stored->type == PROPERTY_SZ &&
+        p->text_len == stored->text_len + 1 && strcmp(p->text, stored->text) == 0) {
+        p->type = PROPERTY_SZ;
+        p->text_len--;
+    }
+}
+
 /* Check private properties by the type's table; groupmgr checks the common ones. */
 static uint32_t check_private(struct building *b, const struct type *type, const struct resource *r)
 {
@@ -102,16 +118,23 @@ static uint32_t check_private(struct building *b, const struct type *type, const
 
     for (uint32_t i = 0; code == 0 && map != NULL && i < map->len; i++) {
         struct property *p = (struct property *)&b->cmd.settings.properties.items[i];
+        const struct type_property *known = type_find_property(type, p->name);
+        struct value given = map->pairs[i].value;
 
+        if (known != NULL && known->kind == TYPE_DWORD)
+            given = build_whole(given);
         if (type_is_member(type->name))
             code = spell_for_member(b, type, p);
         if (code == 0 && !property_is_common(p->name) && !is_removal(p, r))
-            code =
-                type_check_property(type, p->name, &map->pairs[i].value, b->fault, sizeof b->fault);
+            code = type_check_property(type, p->name, &given, b->fault, sizeof b->fault);
         if (code == 0)
             code = check_level(b, type, p);
     }
-    return code != 0 ? code : build_resource_secrets(b, type, r);
+    if (code == 0)
+        code = build_resource_secrets(b, type, r);
+    for (unsigned i = 0; code == 0 && r != NULL && i < r->property_count; i++)
+        keep_form(b, type, &r->properties[i]);
+    return code;
 }
 
 /* Get the type `name` as the state describes it. A member without a description is its family. */
@@ -239,7 +262,11 @@ bool build_reads_resource(const struct value *params, const struct resource *r)
 
     for (uint32_t i = 0; map != NULL && i < map->len; i++) {
         const char *name = map->pairs[i].key.type == VALUE_STR ? map->pairs[i].key.str : "";
+        const struct type_property *known = t != NULL ? type_find_property(t, name) : NULL;
 
+        /* Only the resource's state tells whether it may lose the property: startable.h. */
+        if (known != NULL && known->required && map->pairs[i].value.len == 0)
+            return true;
         /* With these, a budget follows from other properties: default_budget.c. */
         if (name_equal(name, "StopCommand") ||
             (name_equal(name, "TerminateBudget") && map->pairs[i].value.type == VALUE_STR) ||

@@ -17,6 +17,7 @@
 #include "node/api/private.h"
 #include "node/api/retry.h"
 #include "node/api/rights.h"
+#include "node/api/startable.h"
 #include "node/api/staying.h"
 #include "node/relay.h"
 #include "node/replica.h"
@@ -159,13 +160,13 @@ static void submit(struct building *b, const struct request *r, struct retry *t)
     }
 }
 
-/* Refuse what the level in force lets pass, and warn of a risk that the caller has accepted. */
+/* Refuse what the state machine lets pass, and warn of a risk that the caller has accepted. */
 static uint32_t check_safety(struct building *b)
 {
     struct cluster *c = replica_cluster(b->api->config.replica);
     struct reply why = {0};
 
-    if (cluster_early_check(c, &b->cmd, &why) != 0) {
+    if (startable_check(c, &b->cmd, &why) != 0 || cluster_early_check(c, &b->cmd, &why) != 0) {
         snprintf(b->fault, sizeof b->fault, "%s", why.detail);
         return why.code;
     }

@@ -6,6 +6,7 @@
 #include "groupmgr/claim.h"
 #include "groupmgr/double_run.h"
 #include "node/api/build.h"
+#include "node/api/startable.h"
 #include "node/stop_times.h"
 #include "resources/types/types.h"
 
@@ -52,8 +53,8 @@ static const char *rival(const struct cluster *c, const struct command *cmd, con
 
 /* ------------------------------------------------------------------- faults */
 
-/* A resource may get its required properties one by one, so their lack is a fault of a call only
- * if the resource runs. */
+/* Report a fault that the resource was stored with; startable.h refuses new ones. A resource may
+ * get its required properties one by one, so their lack counts only if the resource runs. */
 static const char *wrong_value(const struct command *cmd, const struct type *t,
                                const struct resource *r, struct arena *a)
 {
@@ -66,7 +67,7 @@ static const char *wrong_value(const struct command *cmd, const struct type *t,
     if (lacks && r != NULL && r->state == RESOURCE_ONLINE)
         return arena_printf(a, "it runs, and cannot come online again after a stop or failover: %s",
                             lack);
-    const char *fault = !lacks && t->fault != NULL ? t->fault(t, &after, a) : NULL;
+    const char *fault = lacks ? NULL : type_start_fault(t, &after, a);
     return fault != NULL ? arena_printf(a, "it cannot come online: %s", fault) : NULL;
 }
 
@@ -97,8 +98,5 @@ const char *misgiving_of_start(const struct resource *r, struct arena *a)
 {
     const struct type *t = type_find(r->type);
 
-    if (t == NULL)
-        return NULL;
-    const struct value properties = properties_map(NULL, r, a);
-    return type_start_fault(t, &properties, a);
+    return t != NULL ? startable_fault(t, r, a) : NULL;
 }

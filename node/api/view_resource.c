@@ -107,7 +107,11 @@ static void view_private(const struct type *t, const struct property *p, struct 
 {
     struct arena a = {0};
     struct property shown = property_masked(t, p, &a);
+    const struct type_property *known = t != NULL ? type_find_property(t, p->name) : NULL;
 
+    /* A list of one item may have been set as a text. */
+    if (known != NULL && known->kind == TYPE_MULTI_SZ && shown.type == PROPERTY_SZ)
+        shown.type = PROPERTY_MULTI_SZ;
     view_property(&shown, false, s);
     arena_release(&a);
 }

@@ -7,6 +7,7 @@
 #include "groupmgr/rehearse.h"
 #include "node/api/build.h"
 #include "node/api/misgivings.h"
+#include "node/api/startable.h"
 #include "node/api/staying.h"
 #include "node/api/whatif_private.h"
 
@@ -39,6 +40,13 @@ static void on_change_alone(const struct event *e, uint64_t after_ms, void *data
 
     (void)after_ms;
     group_traces_note(&w->traces, w->view.cluster, e);
+}
+
+static uint32_t check_as_called(struct cluster *c, const struct command *cmd, struct reply *ret)
+{
+    uint32_t code = startable_check(c, cmd, ret);
+
+    return code != 0 ? code : cluster_early_check(c, cmd, ret);
 }
 
 /* Complete the warning of a step, as the call itself would have it after the earlier steps. */
@@ -199,7 +207,7 @@ static struct rehearsal_result script_play(struct whatif *w, struct cluster *cop
 {
     struct rehearsal how = {.commands_max = REHEARSAL_COMMANDS_MAX,
                             .changed = on_change,
-                            .check = cluster_early_check,
+                            .check = check_as_called,
                             .applied = on_applied,
                             .fault = on_start,
                             .data = w};

@@ -32,6 +32,9 @@ Test(measure, words_and_times_are_numbers)
     expect_read(&ms, "3 min", 180000);
     expect_read(&ms, "500ms", 500);
     expect_read(&ms, "250", 250);
+    expect_read(&ms, "0.5s", 500);
+    expect_read(&ms, "1.25 min", 75000);
+    expect_read(&ms, "3000.0", 3000);
     expect_read(&hours, "2d", 48);
     expect_read(&hours, "-120m", -2);
 }
@@ -44,7 +47,11 @@ Test(measure, what_makes_no_sense_is_none)
     expect_none(&plain, "30s");
     expect_none(&ms, "s");
     expect_none(&ms, "3 parsecs");
-    expect_none(&ms, "1.5s");
+    expect_none(&ms, "1.5");
+    expect_none(&ms, "0.0005s");
+    expect_none(&ms, "3.000");
+    expect_none(&ms, "1.s");
+    expect_none(&ms, "0.00000000000000000000001d");
     expect_none(&ms, "--3s");
     expect_none(&ms, "4294968s");
     expect_none(&ms, "99999999999999999999999d");

@@ -119,7 +119,7 @@ def test_an_export_restores_the_cluster(site, new_site):
 
 MEMBERS = {"ocf:": "ocf:test:Thing"}
 TEXTS = ["file:/x", "x", "/x", "127.9.9.9", "255.0.0.0", "127.0.0.1:9", "http://127.0.0.1:9/",
-         "127.0.0.0/8"]
+         "127.0.0.0/8", "qemu+unix:///system", "{}"]
 LISTS = [["a=file:/x"], ["a=1"], ["n1"], ["nofile=99"], ["1=x"], ["80:80"], ["/x:/x"]]
 
 
@@ -131,7 +131,7 @@ def set_each_property(site, noun, described=(), **name):
     kinds = {"SZ": lambda p: "", "MULTI_SZ": lambda p: [], "DWORD": lambda p: int(p["default"])}
     before = shown()
     for key, default in {**{p["name"]: kinds[p["type"]](p) for p in described}, **before}.items():
-        values = ([default + 1, default - 1, 1, 60000, 0] if isinstance(default, int) else
+        values = ([default + 500, default + 1, default - 1, 1, 0] if isinstance(default, int) else
                   TEXTS if isinstance(default, str) else LISTS)
         assert any(site.client.change(noun + ".set", properties={key: value}, **name) == 0 and
                    shown().get(key) != before.get(key) for value in values), (
@@ -288,9 +288,7 @@ def test_a_plan_tells_what_a_running_resource_would_lose(site):
     elsewhere = f'possible = ["{"n2" if owner == "n1" else "n1"}"]'
     assert "`holdfast group move`" in site.run("plan", "-", text=text + command + elsewhere,
                                                status=1)
-    assert site.plan(text)["warnings"] == [
-        "resource bare: it runs, and cannot come online again after a stop or failover: "
-        "property CommandLine is not set"]
+    assert "CommandLine is required" in site.run("plan", "-", text=text, status=1)
     site.run("group", "offline", "bare", "--wait")
 
 
@@ -426,11 +424,9 @@ def test_a_plan_has_the_warnings_of_apply(site):
     text = """group.w1.resource.w1 = {type = "address", Address = "192.0.2.50"}
         group.w2.resource.w2 = {type = "address", Address = "192.0.2.51"}
         group.w3.resource.w3 = {type = "address", Address = "192.0.2.51"}
-        group.w4.resource.w4 = {type = "address", Address = "10.9.9.300/24"}
         group.w5.resource.w5 = {type = "ocf:test:Slow"}"""
     warnings = site.plan(text)["warnings"]
     for words in ("w1: resource w0 of group w0 has 192.0.2.50, too", "w3: resource w2 of group w2",
-                  "w4: it cannot come online: Address 10.9.9.300/24 is no address",
                   "for w5 to end (its TerminateBudget)"):
         assert [w for w in warnings if words in w], (words, warnings)
     assert f"! {warnings[0]}\n" in site.run("plan", "-", text=text, status=5)
@@ -438,12 +434,12 @@ def test_a_plan_has_the_warnings_of_apply(site):
 
 
 def test_a_plan_foresees_starts_that_cannot_succeed_and_waiting_names_all(site):
-    text = """[group.u1]\nstate = "online"\nresource.u1 = {type = "address", Address = "10.0.0.300"}
+    text = """[group.u1]\nstate = "online"\nresource.u1 = {type = "address"}
         [group.u2]\nstate = "online"\nresource.u2.type = "process" """
     plan = site.plan(text)
     assert [(g["name"], g["state"]) for g in plan["groups"]] == [("u1", "Failed"), ("u2", "Failed")]
     assert [w[:56] for w in plan["warnings"]] == [
-        "resource u1: it cannot come online: Address 10.0.0.300 i",
+        "resource u1: it cannot come online: property Address is ",
         "resource u2: it cannot come online: property CommandLine"]
     out = site.run("apply", "-", "--wait", text=text, status=1)
     assert "The online of group u1 failed" in out and "not as defined: u2 " in out, out
@@ -559,7 +555,7 @@ def test_a_rehearsal_has_limits(site):
 
 def test_a_long_rehearsal_holds_no_loop(new_site):
     lists = {"CommandLine": "true", "Environment": ["a="] * 10000,
-             "EnvironmentFiles": ["a"] * 16000,
+             "EnvironmentFiles": ["/"] * 16000,
              "Secrets": [f"s{i:090}=x" for i in range(128)]}
     step = {"method": "resource.set", "name": "r", "properties": {"Secrets": ["s=x"]}}
     with new_site() as cluster:

@@ -116,7 +116,7 @@ def test_waits_are_told_and_only_a_change_makes_a_new_forecast(c):
         c.cli("n1", "resource", "create", "bare/bare", "--type", "process",
               "CommandLine=exec sleep 1000")
         c.cli("n1", "group", "online", "bare", "--node", "n1", "--wait")
-        c.cli("n1", "resource", "set", "bare", "CommandLine=")
+        c.cli("n1", "resource", "create", "bare/unfinished", "--type", "process")
         assert risk(client)[0]["text"] == "If n1 fails now, bare cannot start again."
         client.change("group.set", name="bare", persistent=False)
         assert risk(client)[1]["n1"]["text"] == "bare is not started again (wanted Offline)"

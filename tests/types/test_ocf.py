@@ -535,9 +535,3 @@ def test_a_control_runs_the_action_that_it_is_mapped_to(node):
     assert [node.control(puppet.name, 0x01200000 | f << 2) for f in (1, 2, 3, 4)] == [b"", 1, 31, 1]
     assert f"reload of {puppet.number}" in node.holdfast("resource", "logs", puppet.name)
     assert puppet.state() == "Online"
-
-
-@pytest.mark.parametrize("item,words", [("1:stop", "only the cluster"), ("reload", "FUNCTION:")])
-def test_a_control_action_that_cannot_be_keeps_it_from_starting(node, item, words):
-    puppet = Puppet(node, f"ControlActions={item}")
-    assert words in puppet.fails_to_start() and "start" not in puppet.calls()

@@ -117,13 +117,6 @@ def test_a_closed_port_fails_its_check(service):
     assert not service.show()["tells_ready"]
 
 
-@pytest.mark.parametrize("setting", ["ReadyTcp=localhost", "CheckTcp=[::1:80", "ReadyTcp=65536",
-                                     "ReadyHttp=https://localhost/", "CheckHttp=http://a:b@c/"])
-def test_an_address_that_cannot_be_read_is_refused(service, setting):
-    service.start("exec sleep 1000", setting)
-    assert f"property {setting.partition('=')[0]}" in service.cause()
-
-
 def test_notify_waits_for_ready_from_the_service_alone(node, service):
     name = service.name
     service.start(f"systemd-notify --status=loading; echo $NOTIFY_SOCKET >{name}.socket; "

@@ -25,10 +25,12 @@ const struct schema schemas[] = {
     {"PlannedStep", "A call of a plan, and the name of its object.", "method,name:text"},
     {"PlannedEffect", "What a plan does to a group.",
      "name,state:text state_before,owner_before,owner,wait:text?"},
+    {"PlannedTransition", "A start or stop of a resource that a plan causes.",
+     "action:start|stop name,group,node:text"},
     {"Made", "What a PUT has done, or with `dry_run` would do.",
      "index:int? changed,rehearsed,applied:bool "
      "differences:[Difference] steps:[PlannedStep] groups:[PlannedEffect] unmet:[Unmet] "
-     "warnings:[text]"},
+     "resources:[PlannedTransition] warnings:[text]"},
     {"Unmet", "A resource that is not as the definition wants it, and that no step brings there.",
      "name,group,state,text:text kind:not-started|not-stopped|not-restarted"},
     {"Author", "The command of a client that led to something.",

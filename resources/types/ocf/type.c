@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "resources/types/describe.h"
+#include "resources/types/ocf/given.h"
 #include "resources/types/ocf/role.h"
 
 static const struct measure_word roles[] = {
@@ -25,7 +26,8 @@ static const struct type_property properties[] = {
     SWITCH("WithoutNotify", 0, "allow a Role although the agent expects notifications"),
     TEXTS("Environment", "more environment for the agent, each NAME=VALUE", .assignments = true),
     CREDENTIALS,
-    TEXTS("ControlActions", "actions that control codes run, each FUNCTION:ACTION, as in 1:reload"),
+    TEXTS("ControlActions", "actions that control codes run, each FUNCTION:ACTION, as in 1:reload",
+          .fault = given_control_action_fault),
 };
 
 static uint32_t ending_ms_for(const struct type *t, const struct value *set)

@@ -3,6 +3,7 @@
 #include "resources/run/probe.h"
 #include "resources/run/rlimits.h"
 #include "resources/types/environment.h"
+#include "resources/types/process/given.h"
 #include "resources/types/process/private.h"
 
 static const char *text(struct handler *h, const char *name)
@@ -83,9 +84,12 @@ static const char *plan_rlimits(struct handler *h)
 static const char *plan_files(struct handler *h)
 {
     h->plan.environment_files = strings(h, "EnvironmentFiles");
-    for (const char *const *file = h->plan.environment_files; *file != NULL; file++)
-        if ((*file)[**file == '-'] != '/')
-            return complain(h, "EnvironmentFiles", *file, "give a path that begins with /");
+    for (const char *const *file = h->plan.environment_files; *file != NULL; file++) {
+        const char *why = given_environment_file_fault(*file, &h->arena);
+
+        if (why != NULL)
+            return complain(h, "EnvironmentFiles", *file, why);
+    }
     return NULL;
 }
 

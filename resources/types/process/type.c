@@ -2,6 +2,7 @@
 #include <signal.h>
 
 #include "resources/types/describe.h"
+#include "resources/types/process/given.h"
 
 static const struct measure_word kill_or_stop[] = {{"kill", 0}, {"stop", 1}, {NULL, 0}};
 
@@ -21,8 +22,9 @@ static const struct type_property properties[] = {
         .required = true,
         .default_text = "",
         .description = "what to run, by /bin/sh -c; it must stay in the foreground",
+        .fault = given_shell_command_fault,
     },
-    TEXT("CurrentDirectory", "/", "working directory"),
+    TEXT("CurrentDirectory", "/", "working directory", .fault = given_literal_path_fault),
     {
         .name = "Environment",
         .kind = TYPE_MULTI_SZ,
@@ -30,7 +32,8 @@ static const struct type_property properties[] = {
         .default_text = "",
         .description = "more environment, each NAME=VALUE",
     },
-    TEXT("ReadyCommand", "", "online once this exits with 0; empty: as soon as it runs"),
+    TEXT("ReadyCommand", "", "online once this exits with 0; empty: as soon as it runs",
+         .fault = given_shell_command_fault),
     {
         .name = "ReadyInterval",
         .kind = TYPE_DWORD,
@@ -43,7 +46,8 @@ static const struct type_property properties[] = {
     },
     TEXT("StopCommand", "",
          "run to stop it, and after a failure to undo what is left of it; empty: SIGTERM to its "
-         "process group"),
+         "process group",
+         .fault = given_shell_command_fault),
     {
         .name = "StopTimeout",
         .kind = TYPE_DWORD,
@@ -53,33 +57,39 @@ static const struct type_property properties[] = {
         MS,
         .description = "milliseconds that it has to stop, then all of it is killed",
     },
-    TEXT("CheckCommand", "", "run at each is-alive check: exits with 0 while all is well"),
-    TEXT("User", "", "account to run as; empty: the monitor's own"),
+    TEXT("CheckCommand", "", "run at each is-alive check: exits with 0 while all is well",
+         .fault = given_shell_command_fault),
+    TEXT("User", "", "account to run as; empty: the monitor's own", .fault = given_account_fault),
     SWITCH("HostProcesses", 0,
            "1: sees and signals all processes of the machine, and may outlive "
            "Holdfast if all of that is killed at once",
            .level = 3),
-    TEXT("Group", "", "group to run in; empty: that of User", .level = 3),
+    TEXT("Group", "", "group to run in; empty: that of User", .level = 3,
+         .fault = given_account_fault),
     TEXTS("EnvironmentFiles",
-          "files with lines NAME=VALUE; one with - before its path may be missing", .level = 3),
+          "files with lines NAME=VALUE; one with - before its path may be missing", .level = 3,
+          .fault = given_environment_file_fault),
     CREDENTIALS_WITH(.level = 3),
     SWITCH("OneShot", 0, "1: online once CommandLine has exited with 0; StopCommand undoes it",
            .level = 3),
     NUMBER("StopSignal", 15, 64, "signal that stops it, instead of SIGTERM", .min = 1,
            .measure = {.words = signals}, .level = 3),
-    TEXT("ReadyTcp", "", "online once this takes connections: PORT or HOST:PORT", .level = 3),
+    TEXT("ReadyTcp", "", "online once this takes connections: PORT or HOST:PORT", .level = 3,
+         .fault = given_tcp_probe_fault),
     TEXT("ReadyHttp", "", "online once this http:// URL answers with a status from 200 to 399",
-         .level = 3),
+         .level = 3, .fault = given_http_probe_fault),
     SWITCH("ReadyNotify", 0, "1: online once it has sent READY=1 by sd_notify", .level = 3),
-    TEXT("CheckTcp", "", "like ReadyTcp, at each is-alive check", .level = 3),
-    TEXT("CheckHttp", "", "like ReadyHttp, at each is-alive check", .level = 3),
+    TEXT("CheckTcp", "", "like ReadyTcp, at each is-alive check", .level = 3,
+         .fault = given_tcp_probe_fault),
+    TEXT("CheckHttp", "", "like ReadyHttp, at each is-alive check", .level = 3,
+         .fault = given_http_probe_fault),
     NUMBER("ProbeTimeout", 5000, UINT32_MAX, "time for one try by TCP or HTTP", MS, .min = 1,
            .level = 3),
     NUMBER("WatchdogTimeout", 0, UINT32_MAX,
            "fails if it sends no WATCHDOG=1 by sd_notify for this long",
            .measure = {.unit = UNIT_MS, .words = never}, .level = 3),
     TEXTS("Limits", "limits of each process, as prlimit names them: nofile=65536, core=0:unlimited",
-          .assignments = true, .level = 3),
+          .assignments = true, .level = 3, .fault = given_rlimit_fault),
     NUMBER("MemoryMax", 0, UINT32_MAX, "MiB of memory for all its processes",
            .measure = {.words = unlimited}, .level = 3),
     NUMBER("CpuMax", 0, 1000000, "percent of one processor for all its processes",
@@ -90,7 +100,7 @@ static const struct type_property properties[] = {
     NUMBER("OutputMax", 8, 65536, "MiB a second that it may keep writing to its log; else it fails",
            .measure = {.words = unlimited}, .level = 3),
     TEXT("ControlCommand", "", "run for each control code: reads its data, and prints the answer",
-         .level = 3),
+         .level = 3, .fault = given_shell_command_fault),
 };
 
 const struct type process_type = {

@@ -1,13 +1,14 @@
 /* Describes the type "Generic Script". */
 #include "resources/types/describe.h"
+#include "resources/types/process/given.h"
 
 static const struct type_property properties[] = {
     TEXT("ScriptFilepath", "",
          "program that is called with online, offline, terminate, looks-alive or is-alive",
-         .required = true),
+         .required = true, .fault = given_literal_path_fault),
     TEXTS("Environment", "more environment, each NAME=VALUE", .assignments = true),
     CREDENTIALS,
-    TEXT("User", "", "account to run as; empty: the monitor's own"),
+    TEXT("User", "", "account to run as; empty: the monitor's own", .fault = given_account_fault),
     NUMBER("StartTimeout", 60000, UINT32_MAX, "time for online", MS, .min = 1),
     NUMBER("CheckTimeout", 10000, UINT32_MAX, "time for looks-alive and for is-alive", MS,
            .min = 1),

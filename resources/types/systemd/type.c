@@ -1,9 +1,10 @@
 /* Describes the type "Generic Service". */
 #include "resources/types/describe.h"
+#include "resources/types/systemd/given.h"
 
 static const struct type_property properties[] = {
     TEXT("ServiceName", "", "the service unit, such as nginx or postgresql@15-main.service",
-         .required = true),
+         .required = true, .fault = given_unit_fault),
     NUMBER("StartTimeout", 100000, UINT32_MAX, "time for systemd to start it", MS, .min = 1),
     NUMBER("StopTimeout", 100000, UINT32_MAX,
            "time for systemd to stop it; then all its processes are killed", MS, .min = 1),

@@ -1,6 +1,7 @@
 /* Describes the type "Virtual Machine". */
 #include "resources/types/describe.h"
 #include "resources/types/vm/actions.h"
+#include "resources/types/vm/given.h"
 
 #define OFFLINE_WORDS                                                                      \
     {"turn-off", ACTION_TURN_OFF}, {"save", ACTION_SAVE}, {"shut-down", ACTION_SHUT_DOWN}, \
@@ -17,9 +18,10 @@ static const struct type_property properties[] = {
     TEXT("Domain", "",
          "name or UUID of a domain that libvirt knows on each node, or the absolute path of its "
          "XML file",
-         .required = true),
+         .required = true, .fault = given_domain_fault),
     TEXT("StatePath", "",
-         "folder for saved states, the same on all nodes; empty: the guest is never saved"),
+         "folder for saved states, the same on all nodes; empty: the guest is never saved",
+         .fault = type_path_fault),
     NUMBER("OfflineAction", 1, ACTION_SHUT_DOWN_FORCE, "how the guest goes offline",
            .measure = {.words = offline_words}),
     NUMBER("ShutdownAction", 0, 1, "what follows when the guest shuts itself down",
@@ -31,12 +33,15 @@ static const struct type_property properties[] = {
     NUMBER("TransferTimeout", 600000, UINT32_MAX,
            "time for libvirt to start, save, restore or migrate the guest", MS, .min = 1),
     SWITCH("LiveMigration", 0, "1: a move without an instruction migrates the running guest"),
-    TEXT("Uri", "qemu:///system", "the node's own libvirt; {node} stands for the node's name"),
+    TEXT("Uri", "qemu:///system", "the node's own libvirt; {node} stands for the node's name",
+         .fault = given_local_uri_fault),
     TEXT("MigrationUri", "qemu+ssh://{host}/system",
          "libvirt of the node that a live migration goes to; {node} and {host} stand for its name "
-         "and address"),
+         "and address",
+         .fault = given_migration_uri_fault),
     TEXT("MigrationDataUri", "tcp://{host}",
-         "where a live migration sends the guest's memory; {node} and {host} as in MigrationUri"),
+         "where a live migration sends the guest's memory; {node} and {host} as in MigrationUri",
+         .fault = given_migration_uri_fault),
 };
 
 const struct type vm_type = {

@@ -1,0 +1,42 @@
+#include "resources/types/ocf/given.h"
+
+#include <stdlib.h>
+
+#include "resources/control.h"
+#include "resources/types/describe.h"
+
+const char *given_control_action(const char *item, uint32_t *ret_function)
+{
+    size_t digits = strspn(item, "0123456789");
+    unsigned long function = strtoul(item, NULL, 10);
+
+    if (digits == 0 || item[digits] != ':' || item[digits + 1] == '\0' ||
+        function > control_function(UINT32_MAX))
+        return NULL;
+    *ret_function = (uint32_t)function;
+    return item + digits + 1;
+}
+
+/* Return whether the action changes where or in which role the service runs. A control may be
+ * killed at any instant, and the cluster would not know of such a change. */
+static bool is_reserved(const char *action)
+{
+    static const char *const reserved[] = {"start",  "stop",       "promote",
+                                           "demote", "migrate_to", "migrate_from"};
+
+    for (unsigned i = 0; i < COUNT(reserved); i++)
+        if (strcmp(action, reserved[i]) == 0)
+            return true;
+    return false;
+}
+
+const char *given_control_action_fault(const char *item, struct arena *a)
+{
+    uint32_t function;
+    const char *action = given_control_action(item, &function);
+
+    (void)a;
+    if (action == NULL)
+        return "give FUNCTION:ACTION, as in 1:reload";
+    return is_reserved(action) ? "only the cluster may run this action" : NULL;
+}

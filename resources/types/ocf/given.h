@@ -1,0 +1,12 @@
+/* Reads the items of ControlActions. Pure. */
+#ifndef HOLDFAST_RESOURCES_TYPES_OCF_GIVEN_H
+#define HOLDFAST_RESOURCES_TYPES_OCF_GIVEN_H
+
+#include "base/value.h"
+
+/* Split FUNCTION:ACTION. Returns the action, or NULL if `item` has another form. */
+const char *given_control_action(const char *item, uint32_t *ret_function);
+/* For `fault` of the property. */
+const char *given_control_action_fault(const char *item, struct arena *a);
+
+#endif

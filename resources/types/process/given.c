@@ -1,0 +1,54 @@
+#include "resources/types/process/given.h"
+
+#include <limits.h>
+#include <string.h>
+
+#include "resources/run/probe.h"
+#include "resources/run/rlimits.h"
+#include "resources/types/types.h"
+
+const char *given_tcp_probe_fault(const char *text, struct arena *a)
+{
+    struct probe probe;
+
+    return probe_read_tcp(text, a, &probe);
+}
+
+const char *given_http_probe_fault(const char *text, struct arena *a)
+{
+    struct probe probe;
+
+    return probe_read_http(text, a, &probe);
+}
+
+const char *given_rlimit_fault(const char *text, struct arena *a)
+{
+    struct rlimit_setting s;
+    const char *why = rlimit_read(text, &s);
+
+    (void)a;
+    /* The limit cannot exceed fs.nr_open, which is an int. */
+    if (why == NULL && s.resource == RLIMIT_NOFILE && s.limit.rlim_max > INT_MAX)
+        return "Linux always limits open files: give a number up to fs.nr_open, such as 1048576";
+    return why;
+}
+
+const char *given_environment_file_fault(const char *text, struct arena *a)
+{
+    return type_path_fault(text + (text[0] == '-'), a);
+}
+
+const char *given_account_fault(const char *text, struct arena *a)
+{
+    (void)a;
+    if (strpbrk(text, ":\r\n") != NULL || text[0] == ' ' || text[strlen(text) - 1] == ' ')
+        return "give one name, without a colon, a line break or spaces around it";
+    return NULL;
+}
+
+const char *given_literal_path_fault(const char *text, struct arena *a)
+{
+    if (strchr("~$\"'", text[0]) != NULL)
+        return "no shell reads this path: give it in full, without ~, variables or quotes";
+    return text[0] == '/' ? type_path_fault(text, a) : NULL;
+}

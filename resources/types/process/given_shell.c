@@ -1,0 +1,52 @@
+/* Finds shell commands that are incomplete. A valid command must never be refused, so the scan
+ * accepts a command as soon as it meets syntax that it does not follow. */
+#include <string.h>
+
+#include "resources/types/process/given.h"
+
+static bool begins(const char *text, const char *prefix)
+{
+    return strncmp(text, prefix, strlen(prefix)) == 0;
+}
+
+/* Return whether a construct with its own rules for quotes begins at `at`. */
+static bool is_beyond_scan(const char *at, bool in_quotes)
+{
+    if (*at == '`' || begins(at, "\\\n") || begins(at, "$["))
+        return true;
+    if (begins(at, "${"))
+        return at[2 + strcspn(at + 2, "}'\"\\`$()")] != '}';
+    if (in_quotes)
+        return begins(at, "$(");
+    return *at == '\n' || *at == '#' || begins(at, "<<") || begins(at, "$'") || begins(at, "[[") ||
+           begins(at, "((");
+}
+
+const char *given_shell_command_fault(const char *text, struct arena *a)
+{
+    bool in_quotes = false, awaits_command = false;
+    int depth = 0; /* The patterns of `case` may take it below 0. */
+
+    (void)a;
+    for (const char *at = text; *at != '\0'; at++) {
+        if (is_beyond_scan(at, in_quotes))
+            return NULL;
+        if (*at != ' ' && *at != '\t')
+            awaits_command = *at == '|' || begins(at, "&&");
+        if ((*at == '\\' && at[1] != '\0') || begins(at, "&&"))
+            at++;
+        else if (*at == '"')
+            in_quotes = !in_quotes;
+        else if (!in_quotes && *at == '\'')
+            at = strchr(at + 1, '\'');
+        else if (!in_quotes)
+            depth += (*at == '(') - (*at == ')');
+        if (at == NULL)
+            return "the shell cannot read it: a ' is not closed";
+    }
+    if (in_quotes)
+        return "the shell cannot read it: a \" is not closed";
+    if (depth > 0)
+        return "the shell cannot read it: a ( is not closed";
+    return awaits_command ? "the shell cannot read it: a command must follow | and &&" : NULL;
+}

@@ -1,0 +1,30 @@
+#include "resources/types/vm/given.h"
+
+#include <string.h>
+
+#include "resources/types/types.h"
+
+const char *given_domain_fault(const char *text, struct arena *a)
+{
+    if (text[0] == '/')
+        return type_path_fault(text, a);
+    return strchr(text, '/') != NULL ? "give a name, a UUID or an absolute path" : NULL;
+}
+
+const char *given_local_uri_fault(const char *text, struct arena *a)
+{
+    (void)a;
+    if (strncmp(text, "qemu:///system", 14) == 0 || strncmp(text, "qemu+unix:///system", 19) == 0)
+        return NULL;
+    return "give qemu:///system or qemu+unix:///system?socket=PATH: a node can end only its own "
+           "guests in time";
+}
+
+const char *given_migration_uri_fault(const char *text, struct arena *a)
+{
+    (void)a;
+    for (const char *at = strchr(text, '{'); at != NULL; at = strchr(at + 1, '{'))
+        if (strncmp(at, "{node}", 6) != 0 && strncmp(at, "{host}", 6) != 0)
+            return "only {node} and {host} are replaced";
+    return NULL;
+}
