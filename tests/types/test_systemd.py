@@ -134,6 +134,25 @@ def test_a_restart_by_hand_is_a_failure_after_an_orderly_stop(node):
     assert u.file("stopped").exists() and not u.pids()
 
 
+def test_in_maintenance_it_can_be_restarted_by_hand(node):
+    u = Unit(node, PLAIN + "Type=exec\n")
+    permit = node.path(u.fill("/run/holdfast-permits/NAME.service.start"))
+    u.online()
+    u.sh("holdfast resource maintenance NAME on")
+    wait_for(permit.is_symlink, "the gate is open")
+    u.sh("systemctl restart NAME; systemctl stop NAME")
+    wait_for(lambda: node.ask("resource", "show", u.name)["notice"], "the stop is noted")
+    u.sh("systemctl start NAME")
+    pids = wait_for(u.pids, "it runs again")
+    u.sh("holdfast resource maintenance NAME off")
+    wait_for(lambda: not permit.is_symlink(), "the gate is closed")
+    wait_for(lambda: [node.ask("resource", "show", u.name)["pid"]] == pids, "it is taken over")
+    u.sh("holdfast resource maintenance NAME on")
+    wait_for(permit.is_symlink, "the gate is open")
+    assert u.pids() == pids
+    u.sh("holdfast resource offline NAME --wait; ! systemctl start NAME")
+
+
 def test_it_is_taken_over_by_an_alias_and_only_once(node):
     u = Unit(node, given="NAME-alias")
     u.sh("ln -s NAME.service /etc/systemd/system/NAME-alias.service; systemctl start NAME")

@@ -105,17 +105,17 @@ static void hold_strays(struct driver *d, const struct service *s, bool orphans)
                            s->id);
 }
 
-/* Keep the gate open in maintenance, so that `systemctl restart` works. */
-static void follow_maintenance(struct driver *d)
+/* Keep the gate open in maintenance, so that `systemctl restart` works. Returns whether it has
+ * closed the gate. A new driver learns the unit's name in its first look, and looks again. */
+static bool follow_maintenance(struct driver *d)
 {
     if (manager.unit[0] == '\0')
-        return;
-    if (driver_in_maintenance()) {
-        if (!gate_open(d, manager.unit))
-            driver_log("cannot permit manual starts: %s", strerror(errno));
-    } else if (holds_find(d->holds, HOLD_PERMIT, NULL)) {
-        gate_close(d, manager.unit);
-    }
+        return false;
+    if (!driver_in_maintenance())
+        return holds_find(d->holds, HOLD_PERMIT, NULL) && gate_close(d, manager.unit);
+    if (!gate_open(d, manager.unit))
+        driver_log("cannot permit manual starts: %s", strerror(errno));
+    return false;
 }
 
 /* Watch the main process too: a systemd that hangs does not report its end. */
@@ -192,8 +192,6 @@ static void reclaim(struct driver *d, const struct service *s)
     seen.since_ms = 0;
     unit_cgroup_hold(d, s, CGROUP_OF_UNIT);
     gate_allow_commands(d, s->id);
-    if (!driver_in_maintenance())
-        holds_drop(d->holds, HOLD_PERMIT);
     /* An earlier version of the driver has ordered the unit before Holdfast itself. */
     if (!seen.is_ordered) {
         struct service copy = *s;
@@ -209,7 +207,7 @@ static enum driver_outcome systemd_look(struct driver *d)
     enum driver_outcome outcome = DRIVER_DONE;
 
     manager_allow(&manager, LOOK_MS);
-    follow_maintenance(d);
+    bool has_closed_gate = follow_maintenance(d);
     if (companions_hand_over(d))
         driver_wake_in(COMPANION_MS);
     if (read_unit(d, &s) < 0)
@@ -217,6 +215,8 @@ static enum driver_outcome systemd_look(struct driver *d)
     seen.silent = false;
     if (service_is_up(&s))
         reclaim(d, &s);
+    if (service_is_up(&s) && has_closed_gate)
+        holds_drop(d->holds, HOLD_PERMIT);
     follow(d, &s);
     if (!service_is_up(&s))
         outcome = judge_end(d, &s);
