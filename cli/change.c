@@ -3,6 +3,7 @@
 
 #include "base/clock.h"
 #include "base/error.h"
+#include "base/shell_word.h"
 #include "cli/call.h"
 #include "cli/output.h"
 #include "cli/wait.h"
@@ -94,7 +95,7 @@ bool explain_busy(struct cli *cli, uint32_t code)
                             cancelled ? "holdfast operation wait %s"
                                       : "holdfast operation wait %s; or holdfast group cancel "
                                         "%s to end it",
-                            text_field(a, operation, "id"), name));
+                            text_field(a, operation, "id"), shell_operand(name).text));
     return true;
 }
 

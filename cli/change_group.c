@@ -2,6 +2,7 @@
 
 #include "base/clock.h"
 #include "base/error.h"
+#include "base/shell_word.h"
 #include "cli/call.h"
 #include "cli/obstacles.h"
 #include "cli/output.h"
@@ -72,7 +73,7 @@ static bool explain_held(struct cli *cli, uint32_t code)
                        : arena_printf(a, "it has to wait until %s has ended it for certain, %s",
                                       owner, text_in(a, clock_wall_ms(), ending_at_ms)),
         arena_printf(a, "wait; or holdfast fence confirm %s, if you have seen that %s is off",
-                     owner, owner));
+                     shell_operand(owner).text, owner));
     return true;
 }
 

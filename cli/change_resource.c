@@ -4,6 +4,7 @@
 
 #include "base/clock.h"
 #include "base/error.h"
+#include "base/shell_word.h"
 #include "base/text.h"
 #include "cli/call.h"
 #include "cli/output.h"
@@ -178,7 +179,8 @@ static bool explain_other_group(struct cli *cli, uint32_t code)
                                 "it is in group %s, and %s in group %s: resources that depend on "
                                 "each other must be in one group",
                                 group, other, there),
-                   arena_printf(a, "holdfast resource move %s --to %s", name, there));
+                   arena_printf(a, "holdfast resource move %s",
+                                shell_operand_with(name, "--to", there).text));
         return true;
     }
     return false;
@@ -251,10 +253,12 @@ static bool explain_node_as_group(struct cli *cli, uint32_t code)
     r = cli_read_quietly(cli, "resource.get", name);
     if (r == NULL && cli_read_quietly(cli, "group.get", name) == NULL)
         return false;
-    cli_report(cli, arena_printf(a, "resource %s", name), code,
-               arena_printf(a, "%s is a node, and only a whole group moves to another node", to),
-               arena_printf(a, "holdfast group move %s --to %s",
-                            r != NULL ? text_field(a, r, "group") : name, to));
+    cli_report(
+        cli, arena_printf(a, "resource %s", name), code,
+        arena_printf(a, "%s is a node, and only a whole group moves to another node", to),
+        arena_printf(
+            a, "holdfast group move %s",
+            shell_operand_with(r != NULL ? text_field(a, r, "group") : name, "--to", to).text));
     return true;
 }
 

@@ -13,6 +13,7 @@
 #include "base/clock.h"
 #include "base/config_text.h"
 #include "base/error.h"
+#include "base/shell_word.h"
 #include "base/text.h"
 #include "cli/join.h"
 #include "cli/output.h"
@@ -43,11 +44,12 @@ static int check_file(struct join *j)
         arena_printf(a, "%s is of cluster %s already, with this machine as node %s", j->config,
                      j->cluster, j->name),
         join_is_running(j)
-            ? arena_printf(a, "holdfast --socket %s cluster status", j->socket)
+            ? arena_printf(a, "holdfast --socket %s cluster status", shell_path(j->socket).text)
             : arena_printf(a, "%s; or, if that cluster no longer exists, move the file and %s away",
                            join_has_unit(j)
                                ? "systemctl enable --now holdfastd"
-                               : arena_printf(a, "%s --config %s", j->holdfastd, j->config),
+                               : arena_printf(a, "%s --config %s", shell_path(j->holdfastd).text,
+                                              shell_path(j->config).text),
                            j->data));
     return CLI_FAILED;
 }
@@ -85,7 +87,7 @@ static int check_folder(struct join *j)
     cli_report(j->cli, j->about, ERROR_ALREADY_EXISTS,
                arena_printf(a, "%s has data of a node of another cluster", j->data),
                arena_printf(a, "another --data; or, if that cluster no longer exists, mv %s %s.old",
-                            j->data, j->data));
+                            shell_path(j->data).text, shell_path(j->data).text));
     return CLI_FAILED;
 }
 
@@ -243,9 +245,10 @@ static const char *next_command(const struct join *j)
     struct arena *a = &j->cli->arena;
 
     if (cli_has(j->cli, OPTION_OPEN))
-        return arena_printf(a, "holdfast node join %s --wait", j->address);
+        return arena_printf(a, "holdfast node join %s",
+                            shell_operand_with(j->address, "--wait", NULL).text);
     if (cli_has(j->cli, OPTION_SOCKET) || cli_has(j->cli, OPTION_DATA))
-        return arena_printf(a, "holdfast --socket %s node invite NAME", j->socket);
+        return arena_printf(a, "holdfast --socket %s node invite NAME", shell_path(j->socket).text);
     return "holdfast node invite NAME";
 }
 

@@ -5,6 +5,7 @@
 
 #include "base/config_text.h"
 #include "base/error.h"
+#include "base/shell_word.h"
 #include "base/text.h"
 #include "cli/call.h"
 #include "cli/obstacles.h"
@@ -102,7 +103,9 @@ static const char *advice_if_refused(struct cli *cli, const struct call_outcome 
             return "holdfast operation list";
         if (c->run == run_resource_owners && strstr(o->message, " runs on ") != NULL)
             return "first move its group to another node: holdfast group move GROUP";
-        return c->operand == WORD_NODE ? arena_printf(a, "holdfast why %s", cli->operand) : NULL;
+        return c->operand == WORD_NODE
+                   ? arena_printf(a, "holdfast why %s", shell_operand(cli->operand).text)
+                   : NULL;
     case ERROR_CANT_EVICT_ACTIVE_NODE:
         /* A node that is down cannot be drained. */
         if (strstr(o->message, "fence confirm") != NULL ||
@@ -115,9 +118,9 @@ static const char *advice_if_refused(struct cli *cli, const struct call_outcome 
         return "choose another node: this one is a witness, or has a group with the same "
                "AntiAffinityClassNames";
     case ERROR_RESOURCE_NOT_ONLINE:
-        return c->run == run_resource_restart
-                   ? arena_printf(a, "holdfast resource online %s", cli->operand)
-                   : NULL;
+        return c->run == run_resource_restart ? arena_printf(a, "holdfast resource online %s",
+                                                             shell_operand(cli->operand).text)
+                                              : NULL;
     default:
         return NULL;
     }

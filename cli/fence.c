@@ -3,6 +3,7 @@
 #include <string.h>
 #include <strings.h>
 
+#include "base/shell_word.h"
 #include "cli/call.h"
 #include "cli/output.h"
 #include "cli/properties.h"
@@ -257,7 +258,7 @@ int run_fence_test(struct cli *cli)
     if (rows->len == 0)
         fprintf(cli->io->err,
                 "%s has no fence devices: `holdfast fence level %s 1 DEVICE` sets one\n", about,
-                cli->operand);
+                shell_operand(cli->operand).text);
     for (uint32_t i = 0; i < rows->len; i++)
         show_tested(cli, &rows->items[i]);
     if (rows->len > 0 && !fine) {

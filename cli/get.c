@@ -4,6 +4,7 @@
 #include <unistd.h>
 
 #include "base/error.h"
+#include "base/shell_word.h"
 #include "base/text.h"
 #include "cli/call.h"
 #include "cli/output.h"
@@ -74,7 +75,9 @@ static int refuse_property(struct cli *cli, const char *kind, const struct prope
         hint = nearest_text(a, &nearest);
     cli_report(cli, arena_printf(a, "%s%s%s", kind, blank, name), ERROR_FILE_NOT_FOUND,
                arena_printf(a, "it has no property %s%s", wrong, hint),
-               arena_printf(a, "holdfast %s get%s%s", kind, blank, name));
+               cli->operand == NULL
+                   ? arena_printf(a, "holdfast %s get", kind)
+                   : arena_printf(a, "holdfast %s get %s", kind, shell_operand(name).text));
     return CLI_FAILED;
 }
 

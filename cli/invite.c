@@ -158,11 +158,11 @@ static int show(const struct invite *v, const char *token)
 {
     struct arena *a = &v->cli->arena;
     const char *quote = strchr(token, '[') != NULL ? "'" : ""; /* Shells take [::1] as a pattern. */
-    const char *word = arena_printf(a, "%s%s%s", quote, token, quote);
+    const char *token_word = arena_printf(a, "%s%s%s", quote, token, quote);
     const char *name = text_clean(a, v->name, strlen(v->name));
-    const char *next = !is_for_node(v) ? arena_printf(a, "holdfast login %s", word)
-                                       : arena_printf(a, "holdfast node join %s%s --wait", word,
-                                                      v->replaces ? " --replace" : "");
+    const char *next = !is_for_node(v) ? arena_printf(a, "holdfast login %s", token_word)
+                                       : arena_printf(a, "holdfast node join %s%s --wait",
+                                                      token_word, v->replaces ? " --replace" : "");
 
     if (cli_has(v->cli, OPTION_JSON))
         return json_print(v->cli, json_pack("{s:o, s:s, s:s, s:I, s:o, s:o}", "name",

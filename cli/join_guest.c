@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "base/error.h"
+#include "base/shell_word.h"
 #include "cli/connect.h"
 #include "cli/join.h"
 #include "cli/output.h"
@@ -60,7 +61,7 @@ int join_become_guest(struct join *j)
                arena_printf(a,
                             "on a member: `holdfast node invite %s`; then repeat this command with "
                             "the token that it prints",
-                            j->name));
+                            shell_operand(j->name).text));
     return CLI_FAILED;
 }
 

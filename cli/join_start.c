@@ -12,6 +12,7 @@
 #include "base/clock.h"
 #include "base/config_text.h"
 #include "base/error.h"
+#include "base/shell_word.h"
 #include "cli/join.h"
 #include "cli/output.h"
 
@@ -288,8 +289,8 @@ int join_wait(struct join *j)
     cli_report(cli, j->about, ERROR_TIMEOUT,
                arena_printf(&cli->arena, "it is not up yet%s%s; holdfastd goes on trying",
                             words[0] != '\0' ? ": " : "", words),
-               join_is_guest(j)
-                   ? "on a member: holdfast node list"
-                   : arena_printf(&cli->arena, "holdfast --connect %s node list", cli->where));
+               join_is_guest(j) ? "on a member: holdfast node list"
+                                : arena_printf(&cli->arena, "holdfast --connect %s node list",
+                                               shell_path(cli->where).text));
     return CLI_TIMED_OUT;
 }

@@ -1,5 +1,6 @@
 /* `holdfast login` and `holdfast logout`: a user's key for a cluster (net/login.h). */
 #include "net/login.h"
+#include "base/shell_word.h"
 
 #include <errno.h>
 #include <libgen.h>
@@ -92,7 +93,8 @@ static int show(struct cli *cli, const struct value *identity, const char *folde
     struct arena *a = &cli->arena;
     const char *name = cli_has(cli, OPTION_FOLDER) ? folder : strrchr(folder, '/') + 1;
     const char *next = arena_printf(a, "holdfast --connect %s%s%s cluster status", LOGIN_PREFIX,
-                                    strchr(name, '/') == NULL && name == folder ? "./" : "", name);
+                                    strchr(name, '/') == NULL && name == folder ? "./" : "",
+                                    shell_path(name).text);
 
     if (cli_has(cli, OPTION_JSON))
         return json_print(cli, json_pack("{s:o, s:o, s:o, s:o, s:o}", "cluster",

@@ -6,6 +6,7 @@
 
 #include "base/clock.h"
 #include "base/error.h"
+#include "base/shell_word.h"
 #include "base/text.h"
 #include "cli/call.h"
 #include "cli/output.h"
@@ -84,10 +85,9 @@ static void tell_elsewhere(const struct cli *cli, struct arena *a, const char *n
         return;
     value_get_uint(failed, "stamp_ms", &stamp_ms);
     fprintf(cli->io->err,
-            "! this is from %s; the resource failed on %s %s: `holdfast resource logs %s --node "
-            "%s`\n",
+            "! this is from %s; the resource failed on %s %s: `holdfast resource logs %s`\n",
             text_field(a, logs, "node"), node, text_ago(a, clock_wall_ms(), stamp_ms),
-            text_clean(a, name, strlen(name)), node);
+            shell_operand_with(text_clean(a, name, strlen(name)), "--node", node).text);
 }
 
 /* Read the resource, but wait only briefly for the answer, and report no error. */

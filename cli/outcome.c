@@ -1,5 +1,6 @@
 /* Finds resources that stayed online, stopped by themselves or cannot be ended, and puts that into
  * words, so that all commands print it alike. */
+#include "base/shell_word.h"
 #include "cli/output.h"
 
 static bool is_for(const struct value *object, const char *state, const char *cause)
@@ -45,7 +46,7 @@ const char *text_obstacle_remedy(struct arena *a, const char *resource, const ch
     return arena_printf(a,
                         "read `holdfast resource logs %s` and mend the cause on %s, which keeps "
                         "trying; if nothing helps, reboot %s",
-                        resource, node, node);
+                        shell_operand(resource).text, node, node);
 }
 
 const char *text_notice(struct arena *a, const struct value *resource)

@@ -7,6 +7,7 @@
 
 #include "base/clock.h"
 #include "base/error.h"
+#include "base/shell_word.h"
 #include "base/text.h"
 #include "cli/output.h"
 
@@ -256,9 +257,10 @@ static const char *text_look(const struct wait *w, struct arena *a, const struct
     for (uint32_t i = 0; resources != NULL && i < resources->len && failed == NULL; i++)
         if (value_is_str(value_get(&resources->items[i], "state"), "Failed"))
             failed = text_field(a, &resources->items[i], "name");
-    return arena_printf(a, "holdfast why %s%s%s", w->change->name,
-                        failed != NULL ? "; holdfast resource logs " : "",
-                        failed != NULL ? failed : "");
+    const char *why = arena_printf(a, "holdfast why %s", shell_operand(w->change->name).text);
+    return failed != NULL
+               ? arena_printf(a, "%s; holdfast resource logs %s", why, shell_operand(failed).text)
+               : why;
 }
 
 static bool has_resource(const struct value *group, const struct value *event)
@@ -325,8 +327,10 @@ static int end_badly(const struct wait *w, struct arena *a, const struct value *
     }
     if (failures[0] == '\0' && (past = find_past_failure(w, object)) != NULL) {
         failures = text_past_failure(a, past);
-        look = arena_printf(a, "%s; holdfast resource logs %s --node %s", look,
-                            text_field(a, past, "name"), text_field(a, past, "node"));
+        look = arena_printf(
+            a, "%s; holdfast resource logs %s", look,
+            shell_operand_with(text_field(a, past, "name"), "--node", text_field(a, past, "node"))
+                .text);
     }
     if (stayed != NULL && wait_is_as_asked(w, a, object))
         asked = "restarted";
@@ -377,7 +381,8 @@ static int end_late(const struct wait *w, struct arena *a, const struct value *o
                arena_printf(a, "%s%s after %s; operation %llu goes on",
                             restless ? "its group is still busy, it is " : "still ", state,
                             wait_elapsed(w, a), (unsigned long long)w->operation),
-               arena_printf(a, "holdfast %s show %s", w->change->kind, w->change->name));
+               arena_printf(a, "holdfast %s show %s", w->change->kind,
+                            shell_operand(w->change->name).text));
     return CLI_TIMED_OUT;
 }
 

@@ -3,6 +3,7 @@
 
 #include "base/clock.h"
 #include "base/error.h"
+#include "base/shell_word.h"
 #include "base/text.h"
 #include "cli/obstacles.h"
 #include "cli/output.h"
@@ -173,13 +174,15 @@ static void show_moved(const struct drain *d)
         if (!is_elsewhere(d, group))
             continue;
         if (is_failed(group))
-            fprintf(out, "! group %s is Failed on %s: `holdfast why %s`\n", name, owner, name);
+            fprintf(out, "! group %s is Failed on %s: `holdfast why %s`\n", name, owner,
+                    shell_operand(name).text);
         else if (++count <= SHOWN_MAX)
             fprintf(out, "  group %s moved to %s and is %s\n", name, owner,
                     text_field(a, group, "state"));
     }
     if (count > SHOWN_MAX)
-        fprintf(out, "  and %u more: `holdfast why %s` lists all\n", count - SHOWN_MAX, d->name);
+        fprintf(out, "  and %u more: `holdfast why %s` lists all\n", count - SHOWN_MAX,
+                shell_operand(d->name).text);
 }
 
 static int drain_failed(const struct drain *d)
@@ -198,7 +201,7 @@ static int drain_failed(const struct drain *d)
     cli_report_outcome(
         cli, d->wait.about, outcome != NULL ? text_field(a, outcome, "outcome") : "failed", code,
         arena_printf(a, "%s owns %s%s", what, text_group_count(a, d->node), text_staying(d)),
-        arena_printf(a, "holdfast why %s", d->name));
+        arena_printf(a, "holdfast why %s", shell_operand(d->name).text));
     return CLI_FAILED;
 }
 
@@ -227,12 +230,12 @@ static int drain_late(const struct drain *d)
 
     if (group == NULL)
         cli_report(cli, d->wait.about, ERROR_TIMEOUT, "still draining; that goes on",
-                   arena_printf(a, "holdfast node show %s", d->name));
+                   arena_printf(a, "holdfast node show %s", shell_operand(d->name).text));
     else
         cli_report(cli, d->wait.about, ERROR_TIMEOUT,
                    arena_printf(a, "drained, but group %s is still %s on %s; that goes on", name,
                                 text_field(a, group, "state"), text_field(a, group, "owner")),
-                   arena_printf(a, "holdfast why %s", name));
+                   arena_printf(a, "holdfast why %s", shell_operand(name).text));
     return CLI_TIMED_OUT;
 }
 

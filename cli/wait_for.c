@@ -14,6 +14,7 @@
 
 #include "base/clock.h"
 #include "base/error.h"
+#include "base/shell_word.h"
 #include "base/text.h"
 #include "cli/call.h"
 #include "cli/output.h"
@@ -280,7 +281,7 @@ static int tell_stayed(struct cli *cli, const struct goal *g, struct arena *a,
     cli_report(cli, g->about, (uint32_t)value_number(r, "code"),
                arena_printf(a, "%s; waited for: %s; %s", how_it_is(g, a, v), goal_text(g, a),
                             text_stayed(a, r)),
-               arena_printf(a, "holdfast why %s", cli->operand));
+               arena_printf(a, "holdfast why %s", shell_operand(cli->operand).text));
     return CLI_FAILED;
 }
 
@@ -319,9 +320,9 @@ static int wait_for(struct cli *cli, struct goal *g)
                        arena_printf(&cli->arena, "still %s after %s; waited for: %s", last,
                                     text_duration(&cli->arena, cli->timeout_ms),
                                     goal_text(g, &cli->arena)),
-                       cli->operand == NULL
-                           ? NULL
-                           : arena_printf(&cli->arena, "holdfast why %s", cli->operand));
+                       cli->operand == NULL ? NULL
+                                            : arena_printf(&cli->arena, "holdfast why %s",
+                                                           shell_operand(cli->operand).text));
             return CLI_TIMED_OUT;
         }
         nanosleep(&pause, NULL);

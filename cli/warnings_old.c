@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "base/clock.h"
+#include "base/shell_word.h"
 #include "cli/warnings.h"
 
 static void urge(struct warnings *w, const char *text, const char *remedy)
@@ -23,7 +24,7 @@ static bool is_down(const struct value *node)
 static void find_node(struct warnings *w, struct arena *a, const struct value *node)
 {
     const char *name = text_field(a, node, "name");
-    const char *why = arena_printf(a, "`holdfast why %s`", name);
+    const char *why = arena_printf(a, "`holdfast why %s`", shell_operand(name).text);
     uint64_t until_ms = value_number(node, "quarantined_until_ms");
 
     if (is_down(node))
@@ -63,7 +64,7 @@ static void find_group(struct warnings *w, struct arena *a, const struct value *
 {
     const char *name = text_field(a, group, "name"), *state = text_field(a, group, "state");
     const char *wait = text_field(a, value_get_map(group, "operation"), "wait_text");
-    const char *why = arena_printf(a, "`holdfast why %s`", name);
+    const char *why = arena_printf(a, "`holdfast why %s`", shell_operand(name).text);
     bool wanted = strcmp(text_persistent(a, group), "Online") == 0;
 
     if (strcmp(state, "Failed") == 0 || (wanted && strcmp(state, "Offline") == 0))

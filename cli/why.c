@@ -52,7 +52,7 @@ static void tell_status(const struct story *s)
                 "It has had %s.\n"
                 "  Once the cause is mended, `holdfast group online %s` gives it all failovers "
                 "again.\n",
-                failovers, text_field(s->a, s->group, "name"));
+                failovers, shell_operand(text_field(s->a, s->group, "name")).text);
     if (text_is_known(drained_from))
         fprintf(
             s->out,
@@ -221,7 +221,7 @@ static int tell_namesakes(struct cli *cli, const char *name)
     }
     if (is_elsewhere && (is_group || node != NULL))
         fprintf(cli->io->out, "\nA resource has that name, too: `holdfast why %s`\n",
-                shell_word(arena_printf(&cli->arena, "%s/%s", home, name)).text);
+                shell_operand(arena_printf(&cli->arena, "%s/%s", home, name)).text);
     return status;
 }
 

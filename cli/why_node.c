@@ -1,3 +1,4 @@
+#include "base/shell_word.h"
 #include "cli/why.h"
 
 #include <inttypes.h>
@@ -115,11 +116,12 @@ static void tell_fencing_failed(const struct story *s, const struct value *node)
 
     if (value_is_true(node, "awaits_fencing"))
         fprintf(s->out,
-                "  Its groups wait: see that it is off, then `holdfast fence confirm %s`.\n", name);
+                "  Its groups wait: see that it is off, then `holdfast fence confirm %s`.\n",
+                shell_operand(name).text);
     else if (value_is_str(value_get(node, "state"), "Down"))
         fputs("  Its groups do not wait for that, since FencingRequired is off.\n", s->out);
     if (value_is_true(node, "fenceable"))
-        fprintf(s->out, "  `holdfast fence test %s` asks its devices.\n", name);
+        fprintf(s->out, "  `holdfast fence test %s` asks its devices.\n", shell_operand(name).text);
 }
 
 static void tell_fencing(const struct story *s, const struct value *node)
@@ -160,7 +162,8 @@ static void tell_node_status(const struct story *s, const struct value *node)
                 "It left %s time%s, and is in quarantine: that ends %s, or by `holdfast node "
                 "resume %s`.\n",
                 text_field(s->a, node, "departures"), plural_s(value_number(node, "departures")),
-                text_in(s->a, s->now_ms, until_ms), text_field(s->a, node, "name"));
+                text_in(s->a, s->now_ms, until_ms),
+                shell_operand(text_field(s->a, node, "name")).text);
     if (text_departures(s->a, node) != NULL)
         fprintf(s->out, "It %s.\n", text_departures(s->a, node));
     if (strcmp(text_field(s->a, value_get_map(node, "properties"), "AvoidPlacement"), "1") == 0)

@@ -1,3 +1,4 @@
+#include "base/shell_word.h"
 #include "cli/why.h"
 
 #include <string.h>
@@ -155,7 +156,7 @@ static void tell_output(struct story *s, const struct value *r)
     if (s->no_logs || !value_get_str(logs, "text", SIZE_MAX, &text) || text[0] == '\0')
         return;
     fprintf(s->out, "    The last it wrote (holdfast resource logs %s):\n",
-            text_field(s->a, r, "name"));
+            shell_operand(text_field(s->a, r, "name")).text);
     for (size_t len; *text != '\0'; text += len + (text[len] == '\n')) {
         len = strcspn(text, "\n");
         fprintf(s->out, "      %s\n", text_clean(s->a, text, len));
@@ -213,14 +214,14 @@ static void tell_outcome(const struct story *s, const struct value *r)
     if (outcome_stayed(r) != NULL)
         fprintf(s->out,
                 "    It could not be stopped: %s.\n"
-                "    Mend that and ask again, or end it at once: `holdfast resource offline %s "
-                "--force`.\n",
-                failure, name);
+                "    Mend that and ask again, or end it at once: `holdfast resource offline %s"
+                "`.\n",
+                failure, shell_operand_with(name, "--force", NULL).text);
     if (outcome_has_ended(r) && failure[0] != '\0')
         fprintf(s->out, "    Its handler says: %s.\n", failure);
     if (outcome_has_ended(r) && strcmp(wanted_state(s, r), "Offline") == 0)
         fprintf(s->out, "    That is no failure: `holdfast group online %s` starts it again.\n",
-                text_field(s->a, s->group, "name"));
+                shell_operand(text_field(s->a, s->group, "name")).text);
     if (text_is_known(obstacle))
         fprintf(s->out,
                 "    It is being ended on %s, and %s.\n"
@@ -238,7 +239,7 @@ void why_tell_resource(struct story *s, const struct value *r)
         fprintf(s->out,
                 "    It is wanted Offline, since a client has asked for that: `holdfast resource "
                 "online %s` ends it.\n",
-                text_field(s->a, r, "name"));
+                shell_operand(text_field(s->a, r, "name")).text);
     tell_ending(s, r);
     tell_verdict(s, r);
     if (is_starting(r))

@@ -165,7 +165,7 @@ bool step_is_stop(const struct step *step)
 
 const char *why_remedy(struct arena *a, const char *name)
 {
-    return arena_printf(a, "holdfast why %s", shell_word(name).text);
+    return arena_printf(a, "holdfast why %s", shell_operand(name).text);
 }
 
 /* The objects that are not as the definition says in the end. */

@@ -1,5 +1,6 @@
 /* Checks a tree, and makes entries of it. */
 #include "base/nearest.h"
+#include "base/shell_word.h"
 #include "base/text.h"
 #include "definition/entry.h"
 #include "resources/types/types.h"
@@ -28,7 +29,7 @@ static const char *help_on(struct reading *r, const struct entry *e)
     if (e->kind == ENTRY_FENCE)
         return "holdfast fence create --help";
     if (e->kind == ENTRY_RESOURCE)
-        return arena_printf(r->arena, "holdfast type show \"%s\"", e->type_name);
+        return arena_printf(r->arena, "holdfast type show %s", shell_operand(e->type_name).text);
     return arena_printf(r->arena, "holdfast %s set --help", entry_nouns[e->kind]);
 }
 

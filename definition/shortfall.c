@@ -50,9 +50,9 @@ const char *shortfall_remedy(struct arena *a, const struct goal *goal)
                                         [SHORTFALL_NOT_RESTARTED] = "restart"};
 
     if (goal->shortfall == SHORTFALL_NOT_STARTED && goal->is_of_whole_group)
-        return arena_printf(a, "holdfast group online %s", shell_word(goal->group).text);
+        return arena_printf(a, "holdfast group online %s", shell_operand(goal->group).text);
     return arena_printf(a, "holdfast resource %s %s", verbs[goal->shortfall],
-                        shell_word(goal->name).text);
+                        shell_operand(goal->name).text);
 }
 
 static const char *sentence(struct arena *a, const struct goal *goal)

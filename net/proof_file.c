@@ -7,6 +7,7 @@
 
 #include "base/error.h"
 #include "base/memory.h"
+#include "base/shell_word.h"
 #include "net/proof.h"
 
 enum { FILE_BYTES_MAX = 4096 };
@@ -63,10 +64,12 @@ uint32_t proof_read_secret(const char *path, struct proof_keys *ret, char **ret_
     if (code != 0 || of_container)
         return code;
     if ((file.st_mode & S_IWOTH) != 0) {
-        *ret_why = xasprintf("every user may change the secret in %s: chmod 600 %s", path, path);
+        *ret_why = xasprintf("every user may change the secret in %s: chmod 600 %s", path,
+                             shell_path(path).text);
         return ERROR_ACCESS_DENIED;
     }
     if ((file.st_mode & S_IROTH) != 0)
-        *ret_why = xasprintf("every user may read the secret in %s: chmod 600 %s", path, path);
+        *ret_why = xasprintf("every user may read the secret in %s: chmod 600 %s", path,
+                             shell_path(path).text);
     return 0;
 }

@@ -5,6 +5,7 @@
 #include <sys/stat.h>
 
 #include "base/memory.h"
+#include "base/shell_word.h"
 #include "net/tls_private.h"
 
 char *tls_own_fault(const struct tls_key *k)
@@ -48,5 +49,5 @@ char *tls_own_exposure(const char *path)
         return NULL;
     return xasprintf("every user may read the key %s, which is full power over the cluster: "
                      "chmod 600 %s",
-                     path, path);
+                     path, shell_path(path).text);
 }

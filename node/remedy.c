@@ -6,6 +6,7 @@
 #include "base/bytes.h"
 #include "base/config_text.h"
 #include "base/memory.h"
+#include "base/shell_word.h"
 
 #define JOIN "`holdfast node join"
 #define REPLACE JOIN " --replace"
@@ -14,18 +15,6 @@
 /* Configuration file that the container image's entrypoint writes. If the node runs from that
  * image, a command that a message recommends must be run in a separate container. */
 static const char container_path[] = "/run/holdfast/holdfast.conf";
-
-/* Append a path as a shell takes it: quoted if it has to be. */
-static void append_path(struct bytes *out, const char *path)
-{
-    bool plain = strpbrk(path, " \t\n\"'$&;()<>|*?[]{}#~`\\!") == NULL;
-
-    bytes_printf(out, plain ? " --config %s" : " --config '", path);
-    for (const char *c = path; !plain && *c != '\0'; c++)
-        bytes_printf(out, *c == '\'' ? "'\\''" : "%c", *c);
-    if (!plain)
-        bytes_printf(out, "'");
-}
 
 /* Find the next command in `text` that takes --config. Returns NULL if there is none, else sets
  * *ret_len to the length of the command without its arguments. */
@@ -56,13 +45,14 @@ char *remedy_here(const char *message, const struct config *config)
         bytes_append(&text, at, (size_t)(found - at));
         at = found + len;
         if (in_container) {
-            bytes_printf(&text, "`scripts/compose run --rm --no-deps %s %.*s", config->node,
-                         (int)len - 1, &found[1]);
+            bytes_printf(&text, "`scripts/compose run --rm --no-deps %s ",
+                         shell_word(config->node).text);
+            bytes_append(&text, &found[1], len - 1);
             continue;
         }
         bytes_append(&text, found, len);
         if (config->path != NULL && strcmp(config->path, CONFIG_DEFAULT) != 0)
-            append_path(&text, config->path);
+            bytes_printf(&text, " --config %s", shell_path(config->path).text);
     }
     bytes_append(&text, at, strlen(at) + 1);
     return (char *)text.data;

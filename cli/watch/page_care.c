@@ -1,21 +1,6 @@
 /* The section of care: each item, what Holdfast does about it, and what the operator can type. */
+#include "base/shell_word.h"
 #include "cli/watch/page_private.h"
-
-/* Get `word` as a shell takes it for one word. */
-static const char *quoted(struct arena *a, const char *word)
-{
-    static const char harmless[] =
-        "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-./:@+,";
-    const char *text = "";
-
-    if (word[strspn(word, harmless)] == '\0')
-        return word;
-    for (size_t len; word[0] != '\0'; word += len + (word[len] == '\'')) {
-        len = strcspn(word, "'");
-        text = arena_printf(a, "%s%.*s%s", text, (int)len, word, word[len] != '\0' ? "'\\''" : "");
-    }
-    return arena_printf(a, "'%s'", text);
-}
 
 /* Get the command line of an action. Commands are named as their calls are, and a parameter that is
  * true is the switch of its name; only `on` is a word. The only `flags` that an action has are
@@ -25,7 +10,7 @@ static const char *command_line(struct arena *a, const struct value *action)
     const struct value *params = value_get_map(action, "params");
     const char *method = field_text(action, "method"), *name = field_text(params, "name");
     size_t noun = strcspn(method, ".");
-    const char *switches = value_get(params, "flags") != NULL ? " --force" : "", *last = "";
+    const char *switches = value_get(params, "flags") != NULL ? " --force" : "", *last_word = "";
 
     for (uint32_t i = 0; params != NULL && i < params->len; i++) {
         const struct value_pair *pair = &params->pairs[i];
@@ -33,13 +18,13 @@ static const char *command_line(struct arena *a, const struct value *action)
         if (pair->key.type != VALUE_STR || pair->value.type != VALUE_BOOL)
             continue;
         if (value_is_str(&pair->key, "on"))
-            last = pair->value.boolean ? " on" : " off";
+            last_word = pair->value.boolean ? " on" : " off";
         else if (pair->value.boolean)
             switches = arena_printf(a, "%s --%s", switches, pair->key.str);
     }
-    return arena_printf(a, "holdfast %.*s %s%s %s%s%s", (int)noun, method,
-                        method + noun + (method[noun] != '\0'), switches,
-                        name[0] == '-' ? "-- " : "", quoted(a, name), last);
+    const char *verb = arena_printf(a, "%.*s %s%s", (int)noun, method,
+                                    method + noun + (method[noun] != '\0'), switches);
+    return arena_printf(a, "holdfast %s %s%s", verb, shell_operand(name).text, last_word);
 }
 
 static void put_details(const struct value *item, struct sheet *s)

@@ -10,6 +10,7 @@
  * A process has no ending time. It gets a budget with its first StopCommand. */
 #include <inttypes.h>
 
+#include "base/shell_word.h"
 #include "base/text.h"
 #include "node/api/build.h"
 #include "node/api/private.h"
@@ -61,7 +62,7 @@ static void warn_too_short(struct building *b, const struct type *type, uint32_t
             : arena_printf(a,
                            "`holdfast resource set %s TerminateBudget=%" PRIu32 "` gives it "
                            "that time",
-                           b->cmd.name, ending_ms));
+                           shell_operand(b->cmd.name).text, ending_ms));
     build_warn(b, text);
 }
 
@@ -84,7 +85,7 @@ static void warn_long(struct building *b, const struct type *type, uint32_t budg
         shorter = arena_printf(a,
                                "if it needs less to stop, `holdfast resource set %s "
                                "StopTimeout=TIME` shortens the wait; ",
-                               b->cmd.name);
+                               shell_operand(b->cmd.name).text);
     build_warn(b, arena_printf(a,
                                "after the loss of its node, the group waits %s for %s to end (its "
                                "TerminateBudget); %sa fence device ends the wait sooner",

@@ -170,9 +170,9 @@ static const char *spent_fault(struct guest *g, const struct invitation *i)
                             "of its own: `holdfast %s invite NAME`",
                             i->name, noun);
     return arena_printf(
-        &g->arena,
-        "the invitation of %s has expired. Ask for a new token: `holdfast %s invite %s%s`", i->name,
-        noun, shell_word(i->name).text, i->role == INVITE_ADMINISTRATOR ? " --full" : "");
+        &g->arena, "the invitation of %s has expired. Ask for a new token: `holdfast %s invite %s`",
+        i->name, noun,
+        shell_operand_with(i->name, i->role == INVITE_ADMINISTRATOR ? "--full" : NULL, NULL).text);
 }
 
 static const char *token_fault(struct guest *g)
@@ -214,7 +214,7 @@ static const char *adding_fault(struct guest *g)
                             "%s admits only founders. Run `holdfast node invite %s` on a member, "
                             "and give its token to `holdfast node join`%s",
                             by_secret ? "the founders' secret" : "the authority",
-                            shell_word(name).text,
+                            shell_operand(name).text,
                             by_secret ? "; or `holdfast cluster set JoinSecret=always`" : "");
     if (g->name == NULL)
         return "a node must tell its `name`";

@@ -33,6 +33,22 @@ static bool claims_too(const struct resource *r, const struct claim *claim)
     return false;
 }
 
+/* Return whether the claim is a link-local address that `other` has on another interface. */
+static bool is_on_other_link(const struct cluster *c, const struct command *cmd,
+                             const struct claim *claim, const struct resource *other)
+{
+    const struct resource *r = cluster_resource_by_name(c, cmd->name);
+    const struct property *given = build_given_in(cmd, "Interface");
+    const char *own = r != NULL ? resource_private_text(r, "Interface") : "";
+    const char *theirs = resource_private_text(other, "Interface");
+
+    if (given != NULL)
+        own = given->text_len > 0 ? given->text : "";
+    return (strncmp(claim->name, "169.254.", 8) == 0 ||
+            (claim->ipv6[0] == 0xfe && (claim->ipv6[1] & 0xc0) == 0x80)) &&
+           own[0] != '\0' && theirs[0] != '\0' && strcmp(own, theirs) != 0;
+}
+
 /* Tell of a resource of another group than `own` that names the same disk, address, guest or unit.
  * The two groups may be on two nodes, and a node finds only what runs on itself. This is no
  * refusal: each group may be bound to a node with a disk or a unit of its own. */
@@ -46,7 +62,8 @@ static const char *rival(const struct cluster *c, const struct command *cmd, con
 
     while (claim.len > 0 && (g = cluster_next_group(c, g)) != NULL)
         for (unsigned i = 0; g != own && i < g->resource_count; i++)
-            if (claims_too(g->resources[i], &claim))
+            if (claims_too(g->resources[i], &claim) &&
+                !is_on_other_link(c, cmd, &claim, g->resources[i]))
                 return claim_warning(a, &claim, g->resources[i]->name, g->name);
     return NULL;
 }

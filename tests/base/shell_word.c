@@ -33,3 +33,19 @@ Test(shell_word, is_never_cut)
     w = shell_word(name);
     cr_assert_str_eq(w.text, "NAME");
 }
+
+Test(shell_word, no_name_is_taken_for_an_option)
+{
+    const struct shell_words got[] = {
+        shell_operand("-a b"),
+        shell_operands("a", "-b"),
+        shell_operand_with("a", "--to", "n 1"),
+        shell_operand_with("-a", "--force", NULL),
+        shell_path("-a b"),
+    };
+    const char *const expected[] = {"-- '-a b'", "-- a -b", "a --to 'n 1'", "--force -- -a",
+                                    "./'-a b'"};
+
+    for (size_t i = 0; i < sizeof got / sizeof got[0]; i++)
+        cr_expect_str_eq(got[i].text, expected[i]);
+}

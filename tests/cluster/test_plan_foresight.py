@@ -85,3 +85,21 @@ def test_values_are_checked_beyond_the_end_of_a_rehearsal(site):
     text = group("long", *(f"l{i}" for i in range(1100)), state="offline")
     text += 'resource.zz = {type = "process", Limits = ["nofiles=1"]}'
     assert "property Limits" in site.run("plan", "-", text=text, status=1)
+
+
+def test_a_link_local_address_has_no_rival_on_another_link(site):
+    text = "".join(f'group.ll{i}.resource.ll{i} = {{type = "address", Address = "fe80::1/64", '
+                   f'Interface = "{link}"}}\n' for i, link in enumerate("aba"))
+    assert [w[:12] for w in site.plan(text)["warnings"]] == ["resource ll2"]
+
+
+@pytest.mark.parametrize("name", ["SQL Server", "--json", "it's \"$a\" *"])
+def test_the_hints_after_a_failed_start_can_be_pasted(site, name):
+    site.change("group.create", name=f"{name} group")
+    site.change("resource.create", name=name, group=f"{name} group", type="process", properties={
+        "CommandLine": "echo broken; exit 1", "OneShot": 1, "RestartAction": 0})
+    out = site.run("group", "online", "--wait", "--", f"{name} group", status=1)
+    hints = re.findall(r"holdfast ((?:why|resource logs) [^;\n]*)", out)
+    assert len(hints) >= 2, out
+    for hint in hints:
+        site.run(*shlex.split(hint))

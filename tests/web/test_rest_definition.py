@@ -72,7 +72,7 @@ def test_the_second_editor_of_a_group_is_refused(web):
     ([], "must be a JSON object"),
     ({"group": 1}, "must be a table"),
     (group("e", Priority=None), "no null"),
-    (group("e", Priority=1.5), "no fraction"),
+    (group("e", Priority=1.5), "Priority must be"),
     (group("e", Priority=2 ** 63), "Priority"),
     (group("e\0"), "no NUL"),
 ])

@@ -48,7 +48,7 @@ static bool is_plain(const struct value *v)
                 return false;
         return true;
     default:
-        return v->type != VALUE_NIL && v->type != VALUE_REAL;
+        return v->type != VALUE_NIL;
     }
 }
 
@@ -87,7 +87,7 @@ static bool plan_body(struct rest *r, struct remote *remote, struct planned *ret
     *ret = (struct planned){.path = "the body", .approved_index = r->expect, .toml.root = *r->body};
     ret->risk_running_twice = value_is_true(&r->options, "risk_running_twice");
     if (!is_plain(r->body))
-        return REST_REFUSE(r, "a definition has no null, no fraction, and no NUL in a text");
+        return REST_REFUSE(r, "a definition has no null, and no NUL in a text");
     return (!rest_body_is_toml(r) || read_toml(r, remote, ret)) &&
            rest_claim_plan(r, &ret->toml.root) &&
            planned_make(remote, ret, value_is_true(&r->options, "delete"));
