@@ -4,6 +4,8 @@
 ;
 ;   o  power off     p  report a panic (pvpanic)     i  ignore the power button from now on
 ;
+; If its first hard disk begins with "tick", it adds 1 to the next four bytes there for each line.
+;
 ; nasm -f bin -o counter.img counter.asm
         bits 16
         org 0x7c00
@@ -18,6 +20,9 @@ PM_CONTROL      equ 0x604
 POWER_BUTTON    equ 0x0100
 SLEEP_S5        equ 0x2000
 PVPANIC         equ 0x505
+READ_SECTOR     equ 0x0201              ; For the BIOS.
+WRITE_SECTOR    equ 0x0301
+SECTOR          equ 0x8000
 
 %macro send 3                           ; port, register, value
         mov dx, %1
@@ -28,6 +33,7 @@ PVPANIC         equ 0x505
         cli
         xor ebp, ebp                    ; The count.
         mov ds, bp
+        mov es, bp
         mov ss, bp
         mov sp, 0x7c00
         cld
@@ -35,6 +41,7 @@ PVPANIC         equ 0x505
         send PM_ENABLE, ax, POWER_BUTTON
 
 tick:   inc ebp
+        call count_on_disk
         call write_count
         hlt                             ; Until the timer's next interrupt.
         mov dx, PM_STATUS
@@ -68,6 +75,20 @@ power_off:
         send PM_CONTROL, ax, SLEEP_S5
 halt:   hlt
         jmp halt
+
+count_on_disk:
+        mov ax, READ_SECTOR
+        call .disk
+        jc .done
+        cmp dword [SECTOR], 'tick'
+        jne .done
+        inc dword [SECTOR + 4]
+        mov ax, WRITE_SECTOR
+.disk:  mov bx, SECTOR
+        mov cx, 1
+        mov dx, 0x80
+        int 0x13
+.done:  ret
 
 write_count:
         mov si, line_end

@@ -5,6 +5,7 @@
     n1.holdfast("resource", "create", "group/g1", "--type", "vm", *guest.properties)
 
 Each libvirtd is the unit guests.service, answers as qemu:///system, and takes migrations by TCP.
+Its guests run as libvirt's user.
 """
 import os
 import pathlib
@@ -23,10 +24,23 @@ SHARED = "/shared/guests"
 LIBVIRT = "/tmp/libvirt"  # On each machine: DIR of tests/guests/libvirtd.
 # What libvirt has found out about qemu, kept between runs. libvirt sees when it is out of date.
 CACHE = TOP / "build/guests/capabilities"
+GUEST_UID = 64055
 UNIT = """[Service]
 ExecStart={shared}/libvirtd {folder} {shared}/capabilities {address}
+Environment=GUEST_USER=libvirt-qemu
 KillMode=process
 """
+# The disk that a guest writes. libvirt takes /shared for local storage, and migrates a guest only
+# if it does not know of a disk there.
+DISKS = {
+    "": {},
+    "known": {"<serial": """<disk type='file'><driver type='raw'/>
+        <source file='@DIR@/@NAME@.img'/><target dev='hda'/></disk><serial"""},
+    "hidden": {"</domain>": """<commandline xmlns='http://libvirt.org/schemas/domain/qemu/1.0'>
+        <arg value='-blockdev'/>
+        <arg value='driver=raw,node-name=data,file.driver=file,file.filename=@DIR@/@NAME@.img'/>
+        <arg value='-device'/><arg value='ide-hd,drive=data'/></commandline></domain>"""},
+}
 
 
 def why_no_guests() -> str:
@@ -66,11 +80,25 @@ def give_libvirt(hosts: list[Host]) -> None:
         os.replace(shutil.copy(found, CACHE.parent / f"new.{os.getpid()}"), CACHE / found.name)
 
 
+def give_swtpm(host: Host) -> None:
+    """Lets its guests have an emulated TPM. That gets no certificates, since there is no CA."""
+    host.write(f"{LIBVIRT}/bin/swtpm_setup", """#!/bin/sh
+        for word; do
+            shift
+            case $word in --create-*-cert | --createek) ;; *) set -- "$@" "$word" ;; esac
+        done
+        PATH=/usr/bin:/bin exec swtpm_setup "$@"
+        """, 0o755)
+    host.write(f"{LIBVIRT}/etc/swtpm_setup.conf", "")
+    host.sh(f"ln -sf /usr/bin/swtpm /usr/bin/swtpm_ioctl {LIBVIRT}/bin/")
+
+
 class Guest:
     """A counting guest. Its XML file, its console and its saved states are on /shared."""
 
-    def __init__(self, hosts: list[Host], name: str, changes: dict[str, str] | None = None):
-        """`changes` replaces texts in counter.xml."""
+    def __init__(self, hosts: list[Host], name: str, changes: dict[str, str] | None = None,
+                 disk: str = ""):
+        """`changes` replaces texts in counter.xml. `disk` is a key of DISKS."""
         self.hosts = hosts
         self.name = name
         self.uuid = str(uuid.uuid4())
@@ -80,10 +108,17 @@ class Guest:
                            "MigrationUri=qemu+tcp://{host}/system"]
         text = (HERE / "counter.xml").read_text()
         own = {"@NAME@": name, "@UUID@": self.uuid, "@DIR@": SHARED}
-        for old, new in {**(changes or {}), **own}.items():
+        for old, new in {**DISKS[disk], **(changes or {}), **own}.items():
             text = text.replace(old, new)
         hosts[0].write(self.xml, text)
         hosts[0].path(self.state_path).mkdir()
+        self.image = f"{SHARED}/{name}.img"
+        if disk:
+            hosts[0].write(self.image, "tick".ljust(1 << 20, "\0"),
+                           0o600 if disk == "known" else 0o666)
+
+    def ticks_on_disk(self) -> int:
+        return int.from_bytes(self.living_host().path(self.image).read_bytes()[4:8], "little")
 
     def living_host(self) -> Host:
         return next(host for host in self.hosts if host.machine.pid != 0)
@@ -114,7 +149,8 @@ class Guest:
 
     def states(self) -> list[str]:
         """The kinds of its files in StatePath, but for the mark that it has run."""
-        kinds = [path.suffix[1:] for path in self.living_host().path(self.state_path).iterdir()]
+        kinds = [path.suffix[1:] for path in self.living_host().path(self.state_path).iterdir()
+                 if not path.is_dir()]
         return sorted(kind.partition("-")[0] for kind in kinds if kind != "ran")
 
     def press(self, host: Host, letter: str) -> None:

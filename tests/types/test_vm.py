@@ -1,20 +1,24 @@
 """Virtual Machine, with real guests that count (tests/guests/)."""
 import contextlib
+import fcntl
 import itertools
 import json
 import os
 import re
+import shutil
 import socketserver
+import struct
 import sys
 import threading
 
+import msgpack
 import pytest
 from hosts import DATA, TOP, cluster, wait_for
 
 sys.path.insert(0, str(TOP / "tests/guests"))
 
-from guests import (LIBVIRT, SHARED, Guest, give_libvirt, signal_libvirt,  # noqa: E402
-                    start_libvirt, why_no_guests)
+from guests import (GUEST_UID, LIBVIRT, SHARED, Guest, give_libvirt, give_swtpm,  # noqa: E402
+                    signal_libvirt, start_libvirt, why_no_guests)
 
 pytestmark = pytest.mark.skipif(bool(why_no_guests()), reason=why_no_guests())
 long = pytest.mark.skipif(not os.environ.get("HOLDFAST_TEST_LONG"), reason="long: make test-types")
@@ -24,8 +28,8 @@ numbers = itertools.count(1)
 class Vm(Guest):
     """A guest in a group of its own, on n1."""
 
-    def __init__(self, nodes, *properties, changes=None):
-        super().__init__(nodes, f"vm{next(numbers)}", changes)
+    def __init__(self, nodes, *properties, changes=None, disk="known"):
+        super().__init__(nodes, f"vm{next(numbers)}", changes, disk)
         self.group = f"g{self.name}"
         self.n1 = nodes[0]
         self.n1.holdfast("group", "create", self.group)
@@ -86,6 +90,23 @@ class Vm(Guest):
     def said(self):
         return self.n1.holdfast("group", "show", self.group)
 
+    def notice(self):
+        return (self.n1.ask("resource", "show", self.name)["notice"] or {"text": ""})["text"]
+
+    def wait_for_notice(self, text, present=True):
+        wait_for(lambda: (text in self.notice()) == present, f"'{text}' is shown: {present}", 60)
+
+    def edit(self, old, new):
+        self.n1.sh(f'sed -i "s|{old}|{new}|" {self.xml}')
+
+    def crash_and_boot_on(self, node):
+        """As in a failover, its driver gets no call to stop."""
+        self.n1.holdfast("resource", "fail", self.name)
+        self.wait("Failed")
+        self.offline()
+        self.move(node)
+        self.must("online")
+
     def places(self):
         return [host.name for host in self.hosts if self.pids(host)]
 
@@ -139,8 +160,8 @@ def nodes():
 def new_vm(nodes):
     made = []
 
-    def make(*properties, changes=None):
-        made.append(Vm(nodes, *properties, changes=changes))
+    def make(*properties, **details):
+        made.append(Vm(nodes, *properties, **details))
         return made[-1]
     yield make
     for vm in made:
@@ -174,6 +195,8 @@ def test_a_saved_guest_goes_on_elsewhere_but_never_from_an_old_state(nodes, vm):
     vm.online()
     assert vm.places() == ["n2"] and vm.boots() == 1 and vm.states() == []
     wait_for(lambda: "resumed" in vm.n1.holdfast("resource", "logs", vm.name), "its log tells")
+    wait_for(lambda: "clock has stood still" in vm.n1.holdfast("resource", "logs", vm.name),
+             "the driver has tried to set its clock", 60)
     vm.offline("turn-off")
     saved.write_bytes(old)  # As a former owner would that was frozen just before its rename.
     vm.file("*.ran").with_suffix(".saving").write_bytes(old)  # Whole, but never committed.
@@ -259,7 +282,8 @@ def test_a_state_outlives_a_driver_a_missing_folder_and_a_restore_that_fails(vm)
     assert vm.boots() == 1
 
 
-def test_it_migrates_live_even_if_its_driver_crashes_meanwhile(nodes, vm):
+def test_it_migrates_live_even_if_its_driver_crashes_meanwhile(nodes, new_vm):
+    vm = new_vm(disk="hidden")
     vm.online()
     with libvirt_waits(nodes[1], "prepare") as arrives:
         vm.call("move", "--to=n2", instruction="live-migrate")
@@ -293,7 +317,8 @@ def test_a_node_that_stops_saves_the_guest_that_it_cannot_migrate():
 
 
 @long
-def test_a_defined_guest_migrates_there_and_back_by_its_property(nodes, vm):
+def test_a_defined_guest_migrates_there_and_back_by_its_property(nodes, new_vm):
+    vm = new_vm(disk="hidden")
     for node in nodes:
         vm.virsh(f"define {vm.xml}", node)
     vm.set(f"Domain={vm.name}", "LiveMigration=1", "OfflineAction=turn-off")
@@ -306,18 +331,6 @@ def test_a_defined_guest_migrates_there_and_back_by_its_property(nodes, vm):
 
 # ------------------------------------------------------------------ its memory
 
-def with_writable_disk(nodes):
-    """Gives `changes` for a guest. libvirt would not migrate a local disk that it knows of."""
-    image = f"{SHARED}/disk{next(numbers)}.img"
-    nodes[0].sh(f"truncate -s 1M {image}")
-    words = ["-blockdev", f"driver=raw,node-name=data,file.driver=file,file.filename={image}",
-             "-device", "virtio-blk-pci,drive=data,addr=9"]
-    arguments = "".join(f"<arg value='{word}'/>" for word in words)
-    return {"</devices>": f"""</devices>
-        <commandline xmlns='http://libvirt.org/schemas/domain/qemu/1.0'>{arguments}</commandline>"""
-            }
-
-
 def runs_on_with_its_memory(vm, node):
     vm.n1.wait("group", vm.group, "Online")
     vm.wait_until_it_counts()
@@ -326,7 +339,7 @@ def runs_on_with_its_memory(vm, node):
 
 
 def test_a_cancel_aborts_a_migration_whose_target_hangs(nodes, new_vm):
-    vm = new_vm("LiveMigration=on", "OfflineAction=turn-off")
+    vm = new_vm("LiveMigration=on", "OfflineAction=turn-off", disk="hidden")
     vm.online()
     pids = vm.pids(vm.n1)
     with libvirt_waits(nodes[1], "prepare") as arrives:
@@ -342,7 +355,8 @@ def test_a_cancel_aborts_a_migration_whose_target_hangs(nodes, new_vm):
     runs_on_with_its_memory(vm, nodes[1])
 
 
-def test_a_cancel_aborts_a_migration_whose_data_is_not_taken(nodes, vm):
+def test_a_cancel_aborts_a_migration_whose_data_is_not_taken(nodes, new_vm):
+    vm = new_vm(disk="hidden")
     vm.online()
     with libvirt_waits(nodes[1], "started") as arrives:
         vm.call("move", "--to=n2", instruction="live-migrate")
@@ -360,7 +374,8 @@ def test_a_cancel_aborts_a_migration_whose_data_is_not_taken(nodes, vm):
     runs_on_with_its_memory(vm, vm.n1)
 
 
-def test_a_migration_that_hangs_is_aborted_when_its_move_is_undone(nodes, vm):
+def test_a_migration_that_hangs_is_aborted_when_its_move_is_undone(nodes, new_vm):
+    vm = new_vm(disk="hidden")
     vm.n1.write("/shared/refuses", """#!/bin/sh
         case $1 in
         online) touch /tmp/up ;;
@@ -383,7 +398,7 @@ def test_a_migration_that_hangs_is_aborted_when_its_move_is_undone(nodes, vm):
 
 
 def test_a_guest_comes_back_from_a_migration_that_is_cancelled_or_redirected(nodes, new_vm):
-    vm = new_vm(changes=with_writable_disk(nodes))
+    vm = new_vm(disk="hidden")
     vm.online()
     for words in (("group", "cancel", vm.group), ("node", "pause", "n2")):
         with libvirt_waits(vm.n1, "stopped") as arrives:
@@ -397,7 +412,8 @@ def test_a_guest_comes_back_from_a_migration_that_is_cancelled_or_redirected(nod
 
 
 @long
-def test_a_guest_comes_back_when_another_one_of_its_group_cannot_migrate(nodes, vm):
+def test_a_guest_comes_back_when_another_one_of_its_group_cannot_migrate(nodes, new_vm):
+    vm = new_vm(disk="hidden")
     other = Guest(nodes, f"{vm.name}b")
     vm.n1.holdfast("resource", "create", f"{vm.group}/{other.name}", "--type", "vm",
                    *other.properties[:2], "MigrationUri=qemu+unix:///system?socket=/tmp/nobody")
@@ -512,13 +528,13 @@ def test_an_unavoidable_stop_takes_the_gentlest_way_that_works():
 
 @long
 def test_the_stop_after_the_lease_follows_properties_that_were_set_while_the_guest_ran():
-    with cluster(2, lease_ms=5000) as hosts:
+    with cluster(3, lease_ms=5000) as hosts:
         give_libvirt(hosts)
         vm = Vm(hosts, "OfflineAction=turn-off", "TerminateBudget=120000")
         vm.online()
         vm.set("OfflineAction=save")
         vm.wait_until_it_counts()
-        hosts[1].cut()
+        hosts[0].cut()
         wait_for(lambda: vm.states() == ["saved"], "it is saved", 120)
 
 
@@ -542,6 +558,26 @@ def test_a_running_guest_is_taken_over_and_needs_no_libvirtd_to_live_or_to_end(v
         vm.n1.holdfast("resource", "fail", vm.name)
         vm.wait("Failed")
         assert vm.places() == []
+
+
+@long
+def test_maintenance_takes_over_a_restarted_guest_and_never_doubles_a_migrated_one(nodes, new_vm):
+    vm = new_vm(disk="hidden")
+    vm.online()
+    vm.n1.holdfast("resource", "maintenance", vm.name, "on")
+    wait_for(lambda: f"{vm.name}: no longer watched" in vm.n1.sh(f"cat {DATA}/monitor.log"),
+             "the monitor knows of the maintenance")
+    vm.virsh(f"destroy {vm.name}")
+    wait_for(vm.notice, "the failure is shown", 60)
+    vm.virsh(f"create {vm.xml}")
+    wait_for(lambda: not vm.notice(), "the guest is taken over", 60)
+    vm.virsh(f"migrate --live --p2p {vm.name} qemu+tcp://{nodes[1].address}/system "
+             f"tcp://{nodes[1].address}")
+    vm.wait_for_notice("migrated through libvirt")
+    vm.n1.holdfast("resource", "maintenance", vm.name, "off")
+    vm.wait("Offline")
+    assert vm.places() == ["n2"]
+    vm.virsh(f"destroy {vm.name}", nodes[1])
 
 
 def test_a_second_resource_leaves_the_guest_to_the_first(vm, new_vm):
@@ -589,10 +625,14 @@ def test_the_loss_of_a_guest_that_is_found_paused_is_reported(vm):
 
 @pytest.mark.parametrize("wrong, said", [
     ("Domain=nonesuch", "has no domain nonesuch"), ("Domain=/etc/hostname", "line 1"),
-    ("Domain=/nonesuch.xml", "cannot read /nonesuch.xml"), ("StatePath=here", "absolute path"),
-    ("Uri=test:///default", "only its own guests")])
+    ("Domain=/nonesuch.xml", "cannot read /nonesuch.xml")])
 def test_a_wrong_property_is_named(new_vm, wrong, said):
     assert said in new_vm(wrong).refuses("online")
+
+
+def test_a_property_that_suits_no_node_is_refused(vm):
+    for wrong, said in (("StatePath=here", "absolute path"), ("Uri=test:///default", "own guests")):
+        assert said in vm.n1.machine.try_run("holdfast", "resource", "set", vm.name, wrong).stderr
 
 
 # ------------------------------------------------------------------ never on two nodes
@@ -636,7 +676,7 @@ def test_a_node_that_is_cut_off_ends_its_guest_before_another_starts_it():
 
 @long
 def test_a_reboot_saves_the_guest_before_libvirtd_is_stopped():
-    with cluster(1) as (n1,):
+    with cluster(1, enabled=False) as (n1,):
         give_libvirt([n1])
         n1.sh("ln -s guests.service /etc/systemd/system/libvirtd.service; systemctl daemon-reload")
         vm = Vm([n1])
@@ -694,9 +734,11 @@ class Agent(socketserver.StreamRequestHandler):
         for line in self.rfile:
             asked = json.loads(line.lstrip(b"\xff"))
             answer = {"return": asked.get("arguments", {}).get("id", {})}
-            if self.server.answers:
+            if asked["execute"] == "guest-get-time":
+                answer = {"return": 0}
+            self.server.asked.append(asked["execute"])
+            if self.server.answers and asked["execute"] != "guest-shutdown":
                 self.wfile.write(json.dumps(answer).encode() + b"\n")
-                self.server.pings += asked["execute"] == "guest-ping"
 
 
 # libvirt talks to an agent only once the guest has opened its port. A console is always open.
@@ -707,20 +749,230 @@ CHANNEL = f"""<channel type='unix'><source mode='connect' path='{SHARED}/agent'/
     <property name='driver' type='string' value='virtconsole'/></frontend></device></override>"""
 
 
+@pytest.fixture
+def agent(nodes):
+    path = nodes[0].path(f"{SHARED}/agent")
+    with socketserver.ThreadingUnixStreamServer(str(path), Agent) as server:
+        path.chmod(0o666)
+        server.answers, server.asked, server.daemon_threads = True, [], True
+        threading.Thread(target=server.serve_forever, daemon=True).start()
+        yield server
+        server.shutdown()
+    path.unlink()
+
+
 @long
-def test_a_silent_guest_agent_is_an_embedded_failure(new_vm):
+def test_a_silent_guest_agent_is_an_embedded_failure(new_vm, agent):
     vm = new_vm("CheckHeartbeat=1", "HeartbeatTimeout=1000", changes={"</devices>": CHANNEL})
 
     def is_failed():
         return "embedded-failure" in json.dumps(vm.n1.ask("resource", "show", vm.name))
-    with socketserver.ThreadingUnixStreamServer(str(vm.n1.path(f"{SHARED}/agent")), Agent) as agent:
-        agent.answers, agent.pings, agent.daemon_threads = True, 0, True
-        threading.Thread(target=agent.serve_forever, daemon=True).start()
+    vm.online()
+    wait_for(lambda: agent.asked.count("guest-ping") > 3, "the agent is asked")
+    assert not is_failed()
+    agent.answers = False
+    wait_for(is_failed, "the silence is told")
+    agent.answers = True
+    wait_for(lambda: not is_failed(), "the guest is well again")
+
+
+# ------------------------------------------------------------------ standing still
+
+def test_a_resumed_guest_is_told_the_time_and_its_agent_cannot_hold_up_a_stop(new_vm, agent):
+    vm = new_vm("StopTimeout=300", changes={"</devices>": CHANNEL})
+    vm.online()
+    vm.virsh(f"suspend {vm.name}")  # After a restore, libvirt would not talk to this agent.
+    agent.asked.clear()
+    vm.virsh(f"resume {vm.name}")
+    wait_for(lambda: "guest-set-time" in agent.asked, "its clock is set", 60)
+    assert "has not shut down within 300 ms" in vm.refuses("offline", instruction="shut-down")
+
+
+def test_a_paused_or_sleeping_guest_is_shown_and_is_woken_for_a_save(vm):
+    vm.online()
+    vm.virsh(f"suspend {vm.name}")
+    vm.wait_for_notice("is paused")
+    vm.virsh(f"resume {vm.name}")
+    vm.wait_for_notice("is paused", False)
+    vm.virsh(f"qemu-monitor-command {vm.name} --hmp 'o /h 0x604 0x2400'")  # ACPI's S3.
+    vm.wait_for_notice("is asleep")
+    vm.offline("save")
+
+
+def test_a_boot_waits_for_the_lock_on_its_disk(vm):
+    with vm.n1.path(vm.image).open("rb") as image:
+        for byte in (100, 101, 201):  # As the qemu of a dead node has locked them.
+            fcntl.fcntl(image, fcntl.F_OFD_SETLK,
+                        struct.pack("hhqqi4x", fcntl.F_RDLCK, os.SEEK_SET, byte, 1, 0))
+        vm.call("online")
+        vm.wait_for_notice("waiting for the lock")
+        assert "waiting for the lock" in vm.n1.holdfast("why", vm.group)
+    vm.wait("Online")
+    vm.wait_for_notice("lock", False)
+
+
+def test_a_move_names_the_backup_that_it_waits_for_and_a_cancel_spares_that(vm):
+    vm.online()
+    vm.n1.write("/tmp/backup.xml", f"""<domainbackup mode='pull'>
+        <server transport='unix' socket='/run/{vm.name}.nbd'/>
+        <disks><disk name='hda' type='file'><scratch file='{vm.image}.scratch'/></disk></disks>
+        </domainbackup>""")
+    vm.virsh(f"backup-begin {vm.name} /tmp/backup.xml")
+    vm.call("move", "--to=n2", instruction="live-migrate")
+    wait_for(lambda: "backup job" in vm.n1.sh(f"cat {DATA}/monitor.log"), "the job is named", 60)
+    vm.n1.holdfast("group", "cancel", vm.group)
+    vm.wait("Online")
+    assert "Backup" in vm.virsh(f"domjobinfo {vm.name}")
+
+
+# ------------------------------------------------------------------ what the next boot has
+
+def snapshot(vm, name, host=None):
+    vm.virsh(f"snapshot-create-as {vm.name} {name} --disk-only --no-metadata "
+             "--diskspec fda,snapshot=no", host)
+    wait_for(lambda: f"{vm.name}.{name}" in vm.file("*.kept-*/devices.xml").read_text(),
+             "the snapshot is recorded", 60)
+
+
+def test_a_snapshot_and_attached_devices_outlive_a_failover_until_they_are_edited(nodes, new_vm):
+    vm = new_vm()
+    vm.online()
+    vm.n1.sh(f"truncate -s 1M {vm.image}.second")
+    vm.virsh(f"attach-disk {vm.name} {vm.image}.second vdb")
+    vm.n1.write("/tmp/card.xml", """<interface type='user'><mac address='52:54:00:00:00:07'/>
+        <model type='virtio'/><rom enabled='no'/></interface>""")
+    vm.virsh(f"attach-device {vm.name} /tmp/card.xml")
+    snapshot(vm, "overlay")
+    ticks = vm.ticks_on_disk()
+    vm.crash_and_boot_on(nodes[1])
+    vm.wait_until_it_counts()
+    running = vm.virsh(f"dumpxml {vm.name}", nodes[1])
+    assert "vdb" in running and "52:54:00:00:00:07" in running and vm.ticks_on_disk() == ticks > 0
+    vm.wait_for_notice(f"disk hda has {SHARED}/{vm.name}.overlay")
+    vm.edit(f"{vm.name}.img", f"{vm.name}.overlay")
+    vm.offline("turn-off")
+    vm.edit(f"{vm.name}.overlay", f"{vm.name}.img")
+    vm.move(nodes[0])
+    vm.online()
+    assert vm.ticks_on_disk() > ticks
+
+
+@long
+def test_a_defined_guest_boots_from_its_last_snapshot_whatever_the_node_has_defined(nodes, vm):
+    for node in nodes:
+        vm.virsh(f"define {vm.xml}", node)
+    vm.set(f"Domain={vm.name}")
+    vm.online()
+    for name, here, there in (("first", *nodes), ("second", *reversed(nodes))):
+        snapshot(vm, name, here)
+        vm.crash_and_boot_on(there)
+        assert f"{vm.name}.{name}" in vm.virsh(f"domblklist {vm.name}", there)
+
+
+@long
+def test_without_state_path_a_snapshot_is_kept_on_its_node_and_warned_of(nodes, new_vm):
+    vm = new_vm("StatePath=")
+    vm.online()
+    vm.virsh(f"snapshot-create-as {vm.name} overlay --disk-only --diskspec fda,snapshot=no")
+    vm.offline("turn-off")
+    vm.online()
+    vm.wait_for_notice("set StatePath")
+    vm.set(f"StatePath={vm.state_path}")
+    vm.move(nodes[1], "turn-off")
+    assert f"{vm.name}.overlay" in vm.virsh(f"domblklist {vm.name}", nodes[1])
+
+
+@long
+def test_a_snapshot_outlives_an_edit_of_its_disks_target(vm):
+    vm.online()
+    snapshot(vm, "overlay")
+    vm.edit("hda", "hdb")
+    for _ in range(2):
+        vm.offline("turn-off")
         vm.online()
-        wait_for(lambda: agent.pings > 3, "the agent is asked")
-        assert not is_failed()
-        agent.answers = False
-        wait_for(is_failed, "the silence is told")
-        agent.answers = True
-        wait_for(lambda: not is_failed(), "the guest is well again")
-        agent.shutdown()
+        assert re.search(r"hdb +\S+overlay", vm.virsh(f"domblklist {vm.name}"))
+
+
+def test_an_edited_definition_is_pending_until_the_next_boot(nodes, vm):
+    vm.online()
+    vm.edit(">2</memory>", ">4</memory>")
+    vm.move(nodes[1])
+    vm.wait_for_notice("pending")
+    vm.move(nodes[0], "turn-off")
+    assert "4096 KiB" in vm.virsh(f"dominfo {vm.name}")
+    vm.wait_for_notice("pending", False)
+
+
+@pytest.mark.skipif(not shutil.which("swtpm_setup"), reason="needs swtpm: make deps FOR=test-all")
+def test_tpm_state_and_uefi_variables_follow_the_guest(nodes, new_vm):
+    def files(node):
+        lib = node.path(f"{LIBVIRT}/lib/libvirt")
+        return [*lib.glob("swtpm/*/tpm2/*.permall"), lib / f"qemu/nvram/{vm.name}_VARS.fd"]
+
+    for node in nodes:
+        give_swtpm(node)
+    nodes[0].path(f"{SHARED}/code.fd").write_bytes(b"\xf4" * 65536)  # Firmware that only halts.
+    nodes[0].path(f"{SHARED}/vars.fd").write_bytes(bytes(4096))
+    vm = new_vm(changes={
+        "<uuid>@UUID@</uuid>": "",
+        "</os>": "<loader readonly='yes' type='pflash'>@DIR@/code.fd</loader>"
+                 "<nvram template='@DIR@/vars.fd'/></os>",
+        "</devices>": "<tpm><backend type='emulator' version='2.0'/></tpm></devices>"})
+    vm.must("online")
+    for here, there in (nodes, reversed(nodes)):
+        tpm, nvram = files(here)
+        with nvram.open("r+b") as variables:
+            variables.write(here.name.encode())
+        wait_for(lambda: [vm.file(f"*.kept-*/{name}").read_bytes() for name in ("tpm", "nvram")] ==
+                 [tpm.read_bytes(), nvram.read_bytes()], "both are copied", 60)
+        vm.crash_and_boot_on(there)
+        assert [f.read_bytes() for f in files(there)] == [tpm.read_bytes(), nvram.read_bytes()]
+    vm.offline("turn-off")
+    files(vm.n1)[1].write_bytes(b"x" * 4096)  # Newer than its copy.
+    vm.must("online")
+    vm.move(nodes[1], "save")
+    assert files(nodes[1])[1].read_bytes() == b"x" * 4096
+
+
+def test_libvirt_leaves_the_disk_to_the_guest_and_a_disk_that_is_taken_is_given_back(vm):
+    image = vm.n1.path(vm.image)
+    vm.virsh(f"create {vm.xml}")  # As an older release has started it.
+    vm.online()
+    os.chown(image, 0, 0)
+    wait_for(lambda: image.stat().st_uid == GUEST_UID, "the disk is given back", 60)
+    vm.offline("save")
+    for _ in ("resumed", "booted"):
+        vm.online()
+        vm.offline("turn-off")
+        wait_for(lambda: vm.name not in vm.virsh("list --name").split(), "libvirt has cleaned up")
+        assert image.stat().st_uid == GUEST_UID
+
+
+@long
+def test_a_guest_starts_although_only_root_can_read_its_backing_file(vm):
+    vm.online()
+    snapshot(vm, "overlay")
+    vm.offline("turn-off")
+    os.chown(vm.n1.path(vm.image), 0, 0)
+    vm.online()
+
+
+def test_a_standby_names_what_it_lacks(new_vm):
+    def lack(mounts=(), **properties):
+        vm.n1.path("/tmp/question").write_bytes(msgpack.packb({
+            "type": "vm", "dir": "/tmp", "node": "n1", "mounts": mounts,
+            "properties": {"Domain": vm.xml, "StatePath": vm.state_path, **properties}}))
+        return vm.n1.sh("/usr/local/lib/holdfast/drivers/vm could-start </tmp/question")
+
+    def names(text, **properties):  # The check finds nothing while libvirtd is slow.
+        wait_for(lambda: text in lack(**properties), f"it names {text}", 60)
+
+    vm = new_vm()
+    assert lack() == ""
+    names("StatePath /nonesuch", StatePath="/nonesuch")
+    names("no domain nonesuch", Domain="nonesuch")
+    vm.edit(vm.image, "/srv/disk.img")
+    names("disk /srv/disk.img")
+    assert lack(mounts=["/srv"]) == ""
+    vm.edit("</devices>", "<interface type='bridge'><source bridge='br7'/></interface></devices>")
+    names("bridge br7", mounts=["/srv"])

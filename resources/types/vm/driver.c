@@ -1,10 +1,14 @@
 /* The driver of "Virtual Machine", and how it judges a guest that is online. The guest is alive
  * while its process is: a libvirtd that hangs or restarts is no failure. See guest.h. */
+#include <inttypes.h>
 #include <signal.h>
 #include <sys/wait.h>
+#include <unistd.h>
 
 #include "base/error.h"
+#include "resources/types/vm/file.h"
 #include "resources/types/vm/guest.h"
+#include "resources/types/vm/keeper.h"
 #include "resources/types/vm/watch.h"
 
 /* Get the guest; once in each call. */
@@ -58,6 +62,13 @@ static enum driver_outcome tell_death(const struct guest *g)
                        WEXITSTATUS(status));
 }
 
+/* Get the file that says that the guest was migrated away in maintenance. Another driver decides
+ * when the maintenance ends, and libvirt has forgotten the guest by then. */
+static const char *migration_file(struct driver *d)
+{
+    return arena_printf(&d->call, "%s/guest-%" PRIu64 ".migrated", d->dir, d->id);
+}
+
 static enum driver_outcome tell_ending(struct guest *g)
 {
     static const char *const failures[] = {
@@ -68,7 +79,14 @@ static enum driver_outcome tell_ending(struct guest *g)
         [ENDING_SAVED] = "the guest was saved through libvirt, not by the cluster",
     };
     enum ending ending = watch_ending();
+    const char *unkept = keeper_finish(g);
 
+    if (unkept != NULL)
+        driver_log("the guest has ended; %s", unkept);
+    if (ending == ENDING_MIGRATED && driver_in_maintenance())
+        file_write(migration_file(g->driver), "");
+    if (ending == ENDING_UNKNOWN && access(migration_file(g->driver), F_OK) == 0)
+        ending = ENDING_MIGRATED;
     if (ending == ENDING_UNKNOWN)
         ending = ask_for_ending(g);
     if (ending == ENDING_UNKNOWN || ending == ENDING_DIED)
@@ -83,6 +101,19 @@ static enum driver_outcome tell_ending(struct guest *g)
     return driver_fail(ERROR_RESOURCE_FAILED, "%s", failures[ending]);
 }
 
+static void tell_standstill(enum standstill standstill)
+{
+    if (standstill == STANDSTILL_PAUSED)
+        driver_tell_notice(TOPIC_STANDSTILL, NOTICE_WARNING,
+                           "the guest is paused; virsh resume lets it run, and so does a move or a "
+                           "restart");
+    else if (standstill == STANDSTILL_ASLEEP)
+        driver_tell_notice(TOPIC_STANDSTILL, NOTICE_WARNING,
+                           "the guest is asleep (suspended to memory); virsh dompmwakeup wakes it");
+    else if (standstill == STANDSTILL_NONE)
+        driver_drop_notice(TOPIC_STANDSTILL);
+}
+
 static enum driver_outcome vm_look(struct driver *d)
 {
     static enum health told = HEALTH_UNKNOWN;
@@ -92,6 +123,9 @@ static enum driver_outcome vm_look(struct driver *d)
     if (qemu_has_ended(&g->qemu, 0))
         return tell_ending(g);
     health = watch_health();
+    tell_standstill(watch_standstill());
+    keeper_start(g);
+    keeper_tell_notices();
     if (health == HEALTH_PANICKED)
         return driver_fail(ERROR_RESOURCE_FAILED, "the guest has panicked; see its console");
     if (health == told)
@@ -107,6 +141,27 @@ static enum driver_outcome vm_look(struct driver *d)
     return DRIVER_DONE;
 }
 
+static enum driver_outcome vm_find(struct driver *d)
+{
+    struct guest *g = guest_of(d);
+
+    if (g->qemu.fd < 0 && guest_find_restarted(g)) {
+        unlink(migration_file(d));
+        driver_log("took over the guest, which was started manually");
+    }
+    guest_end_call(g);
+    return vm_look(d);
+}
+
+static enum driver_outcome vm_could_start(struct driver *d)
+{
+    struct guest *g = guest_of(d);
+    enum driver_outcome outcome = guest_could_start(g);
+
+    guest_end_call(g);
+    return outcome;
+}
+
 static enum driver_outcome vm_check(struct driver *d, bool thorough)
 {
     (void)thorough;
@@ -118,6 +173,7 @@ static enum driver_outcome vm_online(struct driver *d)
     struct guest *g = guest_of(d);
     enum driver_outcome outcome = guest_start(g);
 
+    unlink(migration_file(d));
     driver_log_answer();
     guest_end_call(g);
     return outcome;
@@ -143,11 +199,12 @@ int main(int argc, char **argv)
 {
     static const struct driver_ops ops = {
         .online = vm_online,
-        .find = vm_look,
+        .find = vm_find,
         .offline = vm_offline,
         .check = vm_check,
         .wake = vm_look,
         .clean_up = vm_clean_up,
+        .could_start = vm_could_start,
     };
 
     return driver_main(argc, argv, &ops);

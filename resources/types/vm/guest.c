@@ -1,20 +1,22 @@
 #include "resources/types/vm/guest.h"
 
 #include <errno.h>
-#include <expat.h>
 #include <inttypes.h>
 #include <libvirt/libvirt-qemu.h>
+#include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/stat.h>
 
 #include "base/error.h"
 #include "resources/driver/claim.h"
+#include "resources/types/vm/file.h"
 #include "resources/types/vm/watch.h"
-#include "resources/types/xml_line.h"
+#include "resources/types/vm/xml.h"
 
 #define TICKET_NAMESPACE "urn:holdfast:migration"
 
-enum { XML_BYTES_MAX = 1 << 20, UUID_DIGITS = 32 };
+enum { WAKE_MS = 5000, WAKE_STEP_MS = 20, UUID_DIGITS = 32 };
 
 const char *guest_expand(const char *pattern, const char *node, const char *host, struct arena *a)
 {
@@ -55,6 +57,7 @@ void guest_init(struct guest *g, struct driver *d)
     struct hold hold;
 
     *g = (struct guest){.driver = d, .uri = is_local(uri) ? uri : NULL, .qemu.fd = -1};
+    g->is_from_file = driver_text(d, "Domain")[0] == '/';
     if (g->uri == NULL)
         return;
     driver_watch(watch_start(g->uri));
@@ -106,76 +109,22 @@ struct state guest_state_folder(const struct guest *g, const struct value *prope
 
 /* ------------------------------------------------------------------ its name */
 
-struct name_search {
-    unsigned depth;
-    bool in_name;
-    struct bytes name;
-};
-
-static void on_element(void *data, const char *element, const char **attributes)
-{
-    struct name_search *search = data;
-
-    (void)attributes;
-    search->in_name = ++search->depth == 2 && strcmp(element, "name") == 0;
-}
-
-static void on_element_end(void *data, const char *element)
-{
-    struct name_search *search = data;
-
-    (void)element;
-    search->depth--;
-    search->in_name = false;
-}
-
-static void on_characters(void *data, const char *text, int len)
-{
-    struct name_search *search = data;
-
-    if (search->in_name)
-        bytes_append(&search->name, text, (size_t)len);
-}
-
-static enum driver_outcome find_name(struct guest *g, const char *path)
-{
-    struct name_search search = {.name = BYTES_INIT};
-    XML_Parser parser = XML_ParserCreate(NULL);
-    enum driver_outcome outcome = DRIVER_DONE;
-
-    if (parser == NULL)
-        return driver_fail(ERROR_NOT_ENOUGH_MEMORY, "no memory to read %s", path);
-    XML_SetUserData(parser, &search);
-    XML_SetElementHandler(parser, on_element, on_element_end);
-    XML_SetCharacterDataHandler(parser, on_characters);
-    if (XML_Parse(parser, g->xml, (int)strlen(g->xml), XML_TRUE) != XML_STATUS_OK)
-        outcome = driver_say(DRIVER_NOT_HERE, ERROR_INVALID_DATA, "%s, line %llu: %s", path,
-                             xml_line(parser), XML_ErrorString(XML_GetErrorCode(parser)));
-    else if (search.name.len == 0 || memchr(search.name.data, '/', search.name.len) != NULL)
-        outcome = driver_say(DRIVER_NOT_HERE, ERROR_INVALID_DATA,
-                             "%s gives the domain no valid <name>", path);
-    else
-        g->name = arena_strndup(&g->driver->arena, (char *)search.name.data, search.name.len);
-    XML_ParserFree(parser);
-    bytes_release(&search.name);
-    return outcome;
-}
-
 static enum driver_outcome read_xml(struct guest *g, const char *path)
 {
-    char *text = arena_alloc(&g->driver->call, XML_BYTES_MAX + 1);
-    FILE *file = fopen(path, "re");
-    size_t len = file != NULL ? fread(text, 1, XML_BYTES_MAX, file) : 0;
-    int error = file == NULL || ferror(file) ? errno : 0;
+    const char *text = file_read(path, &g->driver->call), *error = NULL, *name;
 
-    if (file != NULL)
-        fclose(file);
-    if (error != 0 || len == XML_BYTES_MAX)
-        return driver_say(DRIVER_NOT_HERE, error_from_errno(error != 0 ? error : EFBIG),
+    if (text == NULL)
+        return driver_say(DRIVER_NOT_HERE, error_from_errno(errno),
                           "cannot read %s: %s; each node needs the file that Domain names", path,
-                          strerror(error != 0 ? error : EFBIG));
-    g->xml = arena_strndup(&g->driver->arena, text, len);
-    return find_name(g, path);
+                          strerror(errno));
+    name = xml_text(xml_find(xml_parse(text, &g->driver->call, &error), "name"));
+    if (error != NULL)
+        return driver_say(DRIVER_NOT_HERE, ERROR_INVALID_DATA, "%s, %s", path, error);
+    if (name[0] == '\0' || strchr(name, '/') != NULL)
+        return driver_say(DRIVER_NOT_HERE, ERROR_INVALID_DATA,
+                          "%s gives the domain no valid <name>", path);
+    g->name = arena_printf(&g->driver->arena, "%s", name);
+    return DRIVER_DONE;
 }
 
 static bool is_uuid(const char *text)
@@ -238,6 +187,42 @@ int guest_state(const struct guest *g, int *ret_reason)
         *ret_reason = 0;
     return g->domain == NULL || virGetLastErrorCode() == VIR_ERR_NO_DOMAIN ? VIR_DOMAIN_SHUTOFF
                                                                            : VIR_DOMAIN_NOSTATE;
+}
+
+enum driver_outcome guest_fail_undefined(const struct guest *g)
+{
+    return driver_say(DRIVER_NOT_HERE, ERROR_NOT_FOUND,
+                      "libvirt on this node has no domain %s; define it with virsh define, or "
+                      "give Domain the path of an XML file",
+                      g->name);
+}
+
+void guest_wake(const struct guest *g)
+{
+    if (guest_state(g, NULL) != VIR_DOMAIN_PMSUSPENDED || virDomainPMWakeup(g->domain, 0) != 0)
+        return;
+    driver_log("woke the guest, which was asleep");
+    for (int waited_ms = 0; waited_ms < WAKE_MS && guest_state(g, NULL) == VIR_DOMAIN_PMSUSPENDED;
+         waited_ms += WAKE_STEP_MS)
+        poll(NULL, 0, WAKE_STEP_MS);
+}
+
+/* libvirtd locks driver.pid, beside the pid files of its guests. */
+const char *guest_libvirt_root(const char *uri, struct arena *a)
+{
+    struct stat ours, theirs;
+    struct qemu daemon;
+    const char *root;
+
+    if (qemu_find(uri, "driver", &daemon) != QEMU_FOUND)
+        return "";
+    root = arena_printf(a, "/proc/%d/root", (int)daemon.hold.process.pid);
+    qemu_close(&daemon);
+    if (stat(arena_printf(a, "%s/var/lib/libvirt", root), &theirs) != 0 ||
+        (stat("/var/lib/libvirt", &ours) == 0 && ours.st_dev == theirs.st_dev &&
+         ours.st_ino == theirs.st_ino))
+        return "";
+    return root;
 }
 
 static const char *ticket_element(const struct guest *g, uint64_t ticket)

@@ -11,12 +11,13 @@
 #include "resources/driver/qemu.h"
 #include "resources/types/vm/connection.h"
 #include "resources/types/vm/state.h"
+#include "resources/types/vm/topics.h"
 
 struct guest {
     struct driver *driver;
     const char *uri;  /* NULL: Uri is not the node's own libvirt, and nothing may be done. */
     const char *name; /* NULL: not known yet. */
-    const char *xml;  /* The contents of Domain's file; NULL: Domain is no file, or is not read. */
+    bool is_from_file; /* Domain names an XML file. */
     struct qemu qemu; /* Open only if it is held. */
     /* An earlier call of this process has ended. So the present one repeats no former driver's. */
     bool has_answered;
@@ -44,6 +45,14 @@ bool guest_look_up(struct guest *g, char error[CONNECTION_ERROR_BYTES]);
 /* Get the guest's state as virDomainGetState() has it: VIR_DOMAIN_SHUTOFF if libvirt does not know
  * the guest, VIR_DOMAIN_NOSTATE if it cannot tell. `ret_reason` may be NULL. */
 int guest_state(const struct guest *g, int *ret_reason);
+/* Say that libvirt does not know the guest. */
+enum driver_outcome guest_fail_undefined(const struct guest *g);
+/* Wake the guest if it has suspended itself to memory. libvirt can neither save, migrate nor shut
+ * down a guest that sleeps. */
+void guest_wake(const struct guest *g);
+/* Get the prefix for the paths of libvirtd's own files: "", unless it has its own mounts, as in a
+ * container. Any thread. */
+const char *guest_libvirt_root(const char *uri, struct arena *a);
 /* Hold the open process `q`, which is taken, and watch the guest. */
 enum driver_outcome guest_hold(struct guest *g, struct qemu *q);
 /* Get the guest's part of StatePath as `properties` have it; its folder is "" if none is set. */
@@ -61,6 +70,10 @@ void guest_undo_start(struct guest *g);
 /* Complete a start that a stop has interrupted, if only the paused guest still has its memory.
  * Returns whether the guest runs. */
 bool guest_complete_resumption(struct guest *g);
+/* Take over a guest that was started manually, in maintenance. Returns whether there is one. */
+bool guest_find_restarted(struct guest *g);
+/* standby.c: could_start(). */
+enum driver_outcome guest_could_start(struct guest *g);
 /* stop.c: offline(). */
 enum driver_outcome guest_stop(struct guest *g);
 

@@ -261,6 +261,7 @@ enum driver_outcome resumption_find(struct guest *g, struct resumption *ret)
         outcome = judge_change(ret, &search, &present);
     if (outcome == DRIVER_DONE && ret->source == NULL && ret->loss == NULL && !search.has_last_run)
         miss_last_run(ret);
+    ret->ran_token = search.ran;
     return outcome;
 }
 

@@ -16,6 +16,7 @@ struct resumption {
     struct state
         folders[RESUMPTION_FOLDERS_MAX]; /* Those that can be read, the present one last. */
     unsigned folder_count;
+    uint64_t ran_token;         /* The highest token of a `ran`; 0: none. */
     const struct state *source; /* The folder with a `saved` or `moved` file; NULL: none. */
     struct state_files files;   /* The files of `source`. */
     /* Why the guest's memory is lost unless `source` brings it back; NULL: none was to be kept. */

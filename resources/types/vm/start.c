@@ -4,6 +4,7 @@
  * libvirtd finishes a start even if the driver is killed meanwhile. So a HOLD_UNDO stands from
  * before the request until the paused guest is held and its saved state is used up. Otherwise a
  * forgotten paused guest would keep its memory and the locks on its disks. */
+#include <dlfcn.h>
 #include <errno.h>
 #include <poll.h>
 #include <stdio.h>
@@ -11,7 +12,9 @@
 
 #include "base/error.h"
 #include "resources/types/vm/fetch.h"
-#include "resources/types/vm/transfer.h"
+#include "resources/types/vm/keeper.h"
+#include "resources/types/vm/launch.h"
+#include "resources/types/vm/watch.h"
 
 #define UNDO_WORDS ": the start of guest " /* In the hold's path, before the guest's name. */
 
@@ -20,6 +23,7 @@ enum { NOTICE_MS = 5000, NOTICE_STEP_MS = 20, UNDO_LIMIT_MS = 60000, UNDO_QUIET_
 struct start {
     struct guest *guest;
     struct resumption from;
+    struct launch launch;
     bool is_repeated;    /* A former driver has taken the hold, and may have let the guest run. */
     bool is_taken_over;  /* The guest was running already. */
     bool may_run_unheld; /* A guest that was there before is not known to be paused or gone. */
@@ -83,7 +87,9 @@ static enum driver_outcome take_over(struct start *s, bool is_running)
     /* A running guest has made each saved state old. If that cannot be noted, the guest is refused
      * and runs on; with a hold it would be killed. */
     s->is_taken_over = is_running;
-    outcome = is_running ? resumption_use_up(&s->from, NULL) : DRIVER_DONE;
+    outcome = is_running ? launch_adopt(&s->launch, false) : DRIVER_DONE;
+    if (outcome == DRIVER_DONE && is_running)
+        outcome = resumption_use_up(&s->from, NULL);
     if (outcome == DRIVER_DONE)
         return guest_hold(s->guest, &q);
     qemu_close(&q);
@@ -126,37 +132,33 @@ static enum driver_outcome create_paused(struct start *s)
     struct guest *g = s->guest;
     struct driver *d = g->driver;
     const char *saved = s->from.files.newest[STATE_SAVED].path;
-    struct transfer t = {.kind = TRANSFER_BOOT,
-                         .connection = g->connection,
-                         .limit_ms = driver_number(d, "TransferTimeout")};
     struct hold undo = {.kind = HOLD_UNDO, .undo.limit_ms = UNDO_LIMIT_MS};
-    char error[CONNECTION_ERROR_BYTES];
-    enum transfer_result result;
+    enum driver_outcome outcome;
     struct qemu q;
 
-    if (saved != NULL || g->xml != NULL) {
-        t.kind = saved != NULL ? TRANSFER_RESTORE : TRANSFER_CREATE;
-        t.text = saved != NULL ? saved : g->xml;
-    } else {
-        t.domain = g->domain;
-    }
     if (g->domain != NULL && virDomainHasManagedSaveImage(g->domain, 0) == 1)
         s->from.loss = "libvirt's managed save image may have been older than its disks";
     snprintf(undo.path, sizeof undo.path, UNDO_WORDS "%s", g->name);
     if (!holds_take(d->holds, &undo))
         return driver_fail(error_from_errno(errno), "cannot note its hold: %s", strerror(errno));
-    result = transfer_run(&t, error);
-    if (result != TRANSFER_DONE && saved != NULL)
-        return driver_fail(
-            ERROR_RESOURCE_FAILED,
-            "cannot restore the guest: %s; its state is kept: remove %s to boot anew", error,
-            saved);
-    if (result != TRANSFER_DONE)
-        return driver_fail(ERROR_RESOURCE_FAILED, "cannot start the guest: %s", error);
+    outcome = launch_paused(&s->launch, saved);
+    if (outcome != DRIVER_DONE)
+        return outcome;
     s->how = saved != NULL ? "resumed from its saved state" : "booted";
     if (qemu_find(g->uri, g->name, &q) != QEMU_FOUND)
         return fail_to_see(g);
     return guest_hold(g, &q);
+}
+
+/* Newer versions of libvirt have a second flag, for the next boot of the node only. */
+static void clear_autostart_once(const struct guest *g)
+{
+    void *found = dlsym(RTLD_DEFAULT, "virDomainSetAutostartOnce");
+    int (*set)(virDomainPtr, int);
+
+    memcpy(&set, &found, sizeof set);
+    if (found != NULL && virDomainIsPersistent(g->domain) == 1)
+        set(g->domain, 0);
 }
 
 /* Keep libvirt from running the guest by itself, or from a state of its own. */
@@ -164,6 +166,7 @@ static void claim(const struct guest *g)
 {
     int autostart = 0;
 
+    clear_autostart_once(g);
     if (virDomainGetAutostart(g->domain, &autostart) == 0 && autostart != 0)
         driver_log(virDomainSetAutostart(g->domain, 0) == 0
                        ? "libvirt's autostart of the guest is off now; turn it off on all nodes"
@@ -189,6 +192,14 @@ static const char *loss_of(const struct start *s)
     return s->is_repeated ? from->noted_loss : NULL;
 }
 
+/* Return whether the held guest has been booted, and has not run yet. */
+static bool is_boot(const struct start *s)
+{
+    return holds_find(s->guest->driver->holds, HOLD_UNDO, NULL) &&
+           s->from.files.newest[STATE_SAVED].path == NULL &&
+           !(s->is_repeated && s->from.is_under_way);
+}
+
 /* Let the held guest run. */
 static enum driver_outcome release(struct start *s)
 {
@@ -196,10 +207,13 @@ static enum driver_outcome release(struct start *s)
     const char *loss = loss_of(s), *aside = NULL;
     enum driver_outcome outcome = resumption_set_aside(&s->from, &aside);
     char error[CONNECTION_ERROR_BYTES];
+    bool boots = is_boot(s);
     int state;
 
     if (outcome == DRIVER_DONE && loss == NULL)
         outcome = resumption_begin(&s->from);
+    if (outcome == DRIVER_DONE && !s->is_taken_over)
+        outcome = launch_adopt(&s->launch, boots);
     if (aside != NULL)
         loss = arena_printf(&g->driver->call, "%s; %s", loss != NULL ? loss : s->how, aside);
     if (outcome == DRIVER_DONE)
@@ -216,8 +230,12 @@ static enum driver_outcome release(struct start *s)
     if (state == VIR_DOMAIN_NOSTATE ||
         (state == VIR_DOMAIN_PAUSED && virDomainResume(g->domain) != 0))
         return fail_in_libvirt("resume");
+    watch_released(!boots && !s->is_taken_over);
     resumption_end(&s->from);
     claim(g);
+    keeper_start(g);
+    keeper_catch_up(g);
+    keeper_tell_notices();
     if (loss != NULL)
         return driver_deviate(ERROR_RESOURCE_FAILED, "%s", loss);
     return driver_say(DRIVER_DONE, 0, "%s", s->how);
@@ -231,14 +249,13 @@ static enum driver_outcome start(struct start *s)
 
     if (!guest_look_up(g, error))
         return driver_fail(ERROR_SERVICE_NOT_ACTIVE, "%s; start or restart libvirtd", error);
-    if (g->domain == NULL && g->xml == NULL)
-        return driver_say(DRIVER_NOT_HERE, ERROR_NOT_FOUND,
-                          "libvirt on this node has no domain %s; define it with virsh define, or "
-                          "give Domain the path of an XML file",
-                          g->name);
+    if (g->domain == NULL && !g->is_from_file)
+        return guest_fail_undefined(g);
     s->may_run_unheld = guest_state(g, NULL) != VIR_DOMAIN_PAUSED;
     s->is_repeated = g->qemu.fd >= 0;
     outcome = resumption_find(g, &s->from);
+    if (outcome == DRIVER_DONE)
+        s->launch = launch_read(&s->from);
     if (outcome == DRIVER_DONE && g->qemu.fd < 0)
         outcome = meet(s);
     if (outcome == DRIVER_DONE && g->qemu.fd < 0)
@@ -272,6 +289,30 @@ enum driver_outcome guest_start(struct guest *g)
     /* The guest was refused and runs on here, so no other node may start it. */
     qemu_close(&q);
     return DRIVER_NOWHERE;
+}
+
+bool guest_find_restarted(struct guest *g)
+{
+    struct start s = {.guest = g};
+    char error[CONNECTION_ERROR_BYTES];
+    struct hold old;
+    bool had_one = holds_find(g->driver->holds, HOLD_PROCESS, &old);
+    struct qemu q;
+
+    if (g->uri == NULL || guest_identify(g) != DRIVER_DONE ||
+        qemu_find(g->uri, g->name, &q) != QEMU_FOUND)
+        return false;
+    qemu_close(&q);
+    if (!guest_claim(g) || !guest_look_up(g, error) || guest_state(g, NULL) != VIR_DOMAIN_RUNNING ||
+        resumption_find(g, &s.from) != DRIVER_DONE)
+        return false;
+    s.launch = launch_read(&s.from);
+    if (launch_adopt(&s.launch, true) != DRIVER_DONE || take_over(&s, true) != DRIVER_DONE ||
+        g->qemu.fd < 0)
+        return false;
+    if (had_one)
+        holds_drop_one(g->driver->holds, &old);
+    return true;
 }
 
 bool guest_complete_resumption(struct guest *g)

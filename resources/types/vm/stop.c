@@ -12,6 +12,7 @@
 #include "base/clock.h"
 #include "base/error.h"
 #include "resources/types/vm/actions.h"
+#include "resources/types/vm/keeper.h"
 #include "resources/types/vm/resumption.h"
 #include "resources/types/vm/transfer.h"
 #include "resources/types/vm/watch.h"
@@ -64,17 +65,30 @@ static enum driver_outcome turn_off(struct stop *s)
 
 /* ----------------------------------------------------------------- shut down */
 
-/* libvirt asks the guest agent, or else presses the power button. */
-static bool ask_to_shut_down(struct guest *g, char error[CONNECTION_ERROR_BYTES])
+static const char *shutdown_interruption(const void *guest)
 {
+    const struct guest *g = guest;
+
+    if (qemu_has_ended(&g->qemu, 0))
+        return "its process has ended";
+    return driver_time_left_ms(g->driver) > STEP_MS ? NULL : "its TerminateBudget is used up";
+}
+
+/* libvirt asks the guest agent, or else presses the power button. */
+static bool ask_to_shut_down(struct guest *g, uint32_t limit_ms, char error[CONNECTION_ERROR_BYTES])
+{
+    struct transfer t = {.kind = TRANSFER_SHUT_DOWN,
+                         .limit_ms = limit_ms,
+                         .interruption = shutdown_interruption,
+                         .data = g};
+
     if (!guest_look_up(g, error))
         return false;
+    guest_wake(g);
     if (guest_state(g, NULL) == VIR_DOMAIN_PAUSED)
         virDomainResume(g->domain);
-    if (g->domain == NULL || virDomainShutdown(g->domain) == 0)
-        return true;
-    snprintf(error, CONNECTION_ERROR_BYTES, "%s", virGetLastErrorMessage());
-    return false;
+    t.domain = g->domain;
+    return g->domain == NULL || transfer_run(&t, error) != TRANSFER_FAILED;
 }
 
 /* Wait up to `wait_ms` for the end of the guest. Returns false if the TerminateBudget ends first.
@@ -110,8 +124,9 @@ static enum driver_outcome shut_down(struct stop *s)
 
     for (; has_time && now_ms < until_ms && !qemu_has_ended(&g->qemu, 0);
          now_ms = clock_boot_ms()) {
-        asked |= ask_to_shut_down(g, error);
-        if (!asked)
+        asked |= ask_to_shut_down(g, (uint32_t)(until_ms - now_ms), error);
+        now_ms = clock_boot_ms();
+        if (!asked || now_ms >= until_ms)
             break;
         has_time = wait_for_shutdown(
             g, until_ms - now_ms < ASK_AGAIN_MS ? (uint32_t)(until_ms - now_ms) : ASK_AGAIN_MS);
@@ -186,6 +201,7 @@ static bool prepare(struct stop *s, struct transfer *t, char error[CONNECTION_ER
         snprintf(error, CONNECTION_ERROR_BYTES, "%s", t->interruption(t->data));
         return false;
     }
+    guest_wake(g);
     /* The stop may have interrupted the start that was to resume a migrated guest. */
     if (state_read(&s->state, &files) && files.newest[STATE_MOVED].path != NULL)
         guest_activate_disks(g);
@@ -506,6 +522,7 @@ static enum driver_outcome answer_done(const struct stop *s, const struct attemp
 {
     const char *text = words(s, "%s%s%s", s->how,
                              a->code != 0 && a->failures[0] != '\0' ? " instead" : "", a->failures);
+    const char *unkept = keeper_finish(s->guest); /* A saved or migrated guest has it all. */
 
     if (a->last != ACTION_SAVE && a->last != ACTION_MIGRATE) {
         /* The cluster may never hear this answer, so the next start repeats it. */
@@ -513,6 +530,8 @@ static enum driver_outcome answer_done(const struct stop *s, const struct attemp
             state_set_note(state_path(&s->state, STATE_STOPPING, 0),
                            words(s, "at its last stop it was %s", text));
         use_up_new_folder(s);
+        if (unkept != NULL)
+            return driver_deviate(ERROR_RESOURCE_FAILED, "the guest was %s; %s", text, unkept);
     }
     return a->code != 0 ? driver_deviate(a->code, "the guest was %s", text)
                         : driver_say(DRIVER_DONE, 0, "%s", text);
@@ -532,6 +551,8 @@ enum driver_outcome guest_stop(struct guest *g)
         return driver_say(DRIVER_DONE, 0, "ended before it had run");
     }
     watch_resume(false);
+    keeper_start(g);
+    keeper_catch_up(g);
     /* The guardian drops the hold. Until then it tells a later driver that there was a guest. */
     outcome = attempt_chosen(&s, &a);
     if (outcome == DRIVER_STAYS_ONLINE && (driver_must_stop(d) || qemu_has_ended(&g->qemu, 0)))

@@ -8,6 +8,7 @@
 #include "base/memory.h"
 #include "resources/driver/driver.h"
 #include "resources/types/vm/threads.h"
+#include "resources/types/vm/topics.h"
 
 enum { PROGRESS_MS = 1000, STEP_MS = 100, AWAIT_STEP_MS = 50, ABORT_MS = 10000, SETTLE_MS = 1000 };
 
@@ -20,6 +21,7 @@ struct running {
     unsigned users;
     bool has_ended, is_given_up;
     bool is_aborted; /* The guest runs here, and the job can no longer succeed. */
+    const char *other_job; /* The awaited job, if no driver has begun it; else NULL. */
     /* Final once `has_ended` is set: */
     enum transfer_result result;
     char error[CONNECTION_ERROR_BYTES];
@@ -38,6 +40,8 @@ static struct running *running_new(const struct transfer *t)
         r->transfer.text = arena_printf(&r->arena, "%s", t->text);
     if (t->data_uri != NULL)
         r->transfer.data_uri = arena_printf(&r->arena, "%s", t->data_uri);
+    if (t->xml != NULL)
+        r->transfer.xml = arena_printf(&r->arena, "%s", t->xml);
     if (t->domain != NULL) {
         virDomainRef(t->domain);
         r->transfer.connection = virDomainGetConnect(t->domain);
@@ -71,37 +75,60 @@ static int migrate(const struct transfer *t)
                                   NULL, 0);
 }
 
-static int await(virDomainPtr domain)
+static const char *name_other_job(int operation)
 {
-    virDomainJobInfo job;
-
-    while (virDomainGetJobInfo(domain, &job) == 0) {
-        if (job.type == VIR_DOMAIN_JOB_NONE)
-            return 0;
-        poll(NULL, 0, AWAIT_STEP_MS);
+    switch (operation) {
+    case VIR_DOMAIN_JOB_OPERATION_BACKUP:
+        return "libvirt's backup job of the guest, which virsh domjobabort ends";
+    case VIR_DOMAIN_JOB_OPERATION_SNAPSHOT:
+    case VIR_DOMAIN_JOB_OPERATION_SNAPSHOT_REVERT:
+        return "libvirt's snapshot job of the guest";
+    case VIR_DOMAIN_JOB_OPERATION_DUMP:
+        return "libvirt's dump job of the guest";
+    default:
+        return NULL;
     }
-    return -1;
 }
 
-static int call(const struct transfer *t)
+static int await(struct running *r)
 {
+    for (;; poll(NULL, 0, AWAIT_STEP_MS)) {
+        int type, count = 0, operation = VIR_DOMAIN_JOB_OPERATION_UNKNOWN;
+        virTypedParameterPtr facts = NULL;
+        bool is_given_up;
+
+        if (virDomainGetJobStats(r->transfer.domain, &type, &facts, &count, 0) != 0)
+            return -1;
+        virTypedParamsGetInt(facts, count, VIR_DOMAIN_JOB_OPERATION, &operation);
+        virTypedParamsFree(facts, count);
+        pthread_mutex_lock(&lock);
+        r->other_job = name_other_job(operation);
+        is_given_up = r->is_given_up;
+        pthread_mutex_unlock(&lock);
+        if (type == VIR_DOMAIN_JOB_NONE || is_given_up)
+            return 0;
+    }
+}
+
+static int call(struct running *r)
+{
+    const struct transfer *t = &r->transfer;
     virDomainPtr created;
 
     switch (t->kind) {
-    case TRANSFER_BOOT:
-        return virDomainCreateWithFlags(t->domain,
-                                        VIR_DOMAIN_START_PAUSED | VIR_DOMAIN_START_FORCE_BOOT);
     case TRANSFER_CREATE:
-        created = virDomainCreateXML(t->connection, t->text, VIR_DOMAIN_START_PAUSED);
+        created = virDomainCreateXML(t->connection, t->xml, VIR_DOMAIN_START_PAUSED);
         return created != NULL ? virDomainFree(created) : -1;
     case TRANSFER_RESTORE:
-        return virDomainRestoreFlags(t->connection, t->text, NULL, VIR_DOMAIN_SAVE_PAUSED);
+        return virDomainRestoreFlags(t->connection, t->text, t->xml, VIR_DOMAIN_SAVE_PAUSED);
     case TRANSFER_SAVE:
         return virDomainSave(t->domain, t->text);
     case TRANSFER_MIGRATE:
         return migrate(t);
     case TRANSFER_AWAIT:
-        return await(t->domain);
+        return await(r);
+    case TRANSFER_SHUT_DOWN:
+        return virDomainShutdown(t->domain);
     }
     return -1;
 }
@@ -114,14 +141,31 @@ static void announce(bool *flag)
     pthread_mutex_unlock(&lock);
 }
 
+/* Get the part of libvirt's last error that is about a lock; NULL: none. qemu's errors have no
+ * code, and are not translated. */
+static const char *lock_in_error(void)
+{
+    static const char *const signs[] = {"Failed to get \"", "Failed to get shared \"",
+                                        "Failed to lock byte", "Lockspace resource", NULL};
+    const char *found = NULL;
+
+    for (const char *const *sign = signs; found == NULL && *sign != NULL; sign++)
+        found = strstr(virGetLastErrorMessage(), *sign);
+    return found;
+}
+
 static void *run(void *argument)
 {
     struct running *r = argument;
 
-    if (call(&r->transfer) != 0) {
-        snprintf(r->error, sizeof r->error, "%s", virGetLastErrorMessage());
-        r->result =
-            virConnectIsAlive(r->transfer.connection) == 1 ? TRANSFER_FAILED : TRANSFER_UNKNOWN;
+    if (call(r) != 0) {
+        const char *locked = r->transfer.domain == NULL ? lock_in_error() : NULL;
+
+        snprintf(r->error, sizeof r->error, "%s",
+                 locked != NULL ? locked : virGetLastErrorMessage());
+        r->result = locked != NULL ? TRANSFER_LOCKED : TRANSFER_FAILED;
+        if (virConnectIsAlive(r->transfer.connection) != 1)
+            r->result = TRANSFER_UNKNOWN;
     }
     announce(&r->has_ended);
     running_release(r);
@@ -170,9 +214,9 @@ static const char *interruption(const struct transfer *t)
 static const char *wait_for(const struct running *r, uint64_t until_ms, bool may_interrupt)
 {
     static const char *const doing[] = {
-        [TRANSFER_BOOT] = "start",      [TRANSFER_CREATE] = "start",
-        [TRANSFER_RESTORE] = "restore", [TRANSFER_SAVE] = "save",
-        [TRANSFER_MIGRATE] = "migrate", [TRANSFER_AWAIT] = "finish its present job with",
+        [TRANSFER_SHUT_DOWN] = "shut down", [TRANSFER_CREATE] = "start",
+        [TRANSFER_RESTORE] = "restore",     [TRANSFER_SAVE] = "save",
+        [TRANSFER_MIGRATE] = "migrate",     [TRANSFER_AWAIT] = "finish its present job with",
     };
     uint64_t progress_ms = 0;
 
@@ -183,12 +227,25 @@ static const char *wait_for(const struct running *r, uint64_t until_ms, bool may
         if (why != NULL || now_ms >= until_ms)
             return why != NULL ? why : "libvirt has not finished within TransferTimeout";
         if (now_ms >= progress_ms) {
+            if (r->other_job != NULL)
+                driver_tell_notice(TOPIC_STANDSTILL, NOTICE_INFO, "waiting for %s", r->other_job);
             driver_progress(PROGRESS_MS, "libvirt to %s the guest", doing[r->transfer.kind]);
             progress_ms = now_ms + PROGRESS_MS;
         }
         thread_wait(&ended, &lock, now_ms + STEP_MS < until_ms ? now_ms + STEP_MS : until_ms);
     }
     return NULL;
+}
+
+/* Return, with the lock taken, whether to abort a transfer that is no longer waited for. A move
+ * that is cancelled must not cost somebody else's backup. */
+static bool must_abort(const struct running *r)
+{
+    const struct transfer *t = &r->transfer;
+
+    if (t->kind == TRANSFER_AWAIT)
+        return interruption(t) != NULL && (r->other_job == NULL || !driver_stop_is_withdrawn());
+    return t->kind == TRANSFER_SAVE || t->kind == TRANSFER_MIGRATE;
 }
 
 enum transfer_result transfer_run(const struct transfer *t, char error[CONNECTION_ERROR_BYTES])
@@ -201,8 +258,7 @@ enum transfer_result transfer_run(const struct transfer *t, char error[CONNECTIO
     thread_start(run, r);
     pthread_mutex_lock(&lock);
     why = wait_for(r, until_ms, true);
-    if (why != NULL &&
-        (t->kind == TRANSFER_SAVE || t->kind == TRANSFER_MIGRATE || interruption(t) != NULL)) {
+    if (why != NULL && must_abort(r)) {
         uint64_t abort_ms = clock_boot_ms() + ABORT_MS;
 
         r->users++;
@@ -211,11 +267,15 @@ enum transfer_result transfer_run(const struct transfer *t, char error[CONNECTIO
         wait_for(r, t->kind != TRANSFER_SAVE && until_ms > abort_ms ? until_ms : abort_ms, false);
     }
     r->is_given_up = true;
+    if (why != NULL && r->other_job != NULL)
+        why = arena_printf(&r->arena, "%s; it has waited for %s", why, r->other_job);
     if (r->has_ended || r->is_aborted)
         result = r->has_ended ? r->result : TRANSFER_FAILED;
     snprintf(error, CONNECTION_ERROR_BYTES, "%s", why != NULL ? why : r->has_ended ? r->error : "");
     pthread_mutex_unlock(&lock);
     running_release(r);
+    if (t->kind == TRANSFER_AWAIT)
+        driver_drop_notice(TOPIC_STANDSTILL);
     driver_progress(CONNECTION_CALL_MS, "libvirt");
     return result;
 }

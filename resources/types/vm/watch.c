@@ -9,9 +9,11 @@
 #include "resources/driver/driver.h"
 #include "resources/driver/qemu.h"
 #include "resources/types/vm/connection.h"
+#include "resources/types/vm/guest_clock.h"
 #include "resources/types/vm/threads.h"
 
 enum { LOOK_MS = 5000, LOOK_SOON_MS = 500, PING_S = 5, ENDING_WAIT_MS = 3000 };
+enum { AGENT_COMMAND_TIMEOUT = 112 }; /* An error code that the headers of libvirt 9 lack. */
 
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
 static pthread_cond_t changed = PTHREAD_COND_INITIALIZER;
@@ -24,6 +26,8 @@ static struct watched {
     bool has_stopped; /* `ending` is libvirt's last word. */
     enum ending ending;
     enum health health;
+    enum standstill standstill;
+    bool is_clock_behind;
 } watched;
 
 /* -------------------------------------------------------------------- events */
@@ -67,6 +71,8 @@ static int on_event(virConnectPtr connection, virDomainPtr domain, int event, in
             watched.ending =
                 detail == VIR_DOMAIN_EVENT_SHUTDOWN_HOST ? ENDING_SIGNALLED : ENDING_SHUT_DOWN;
         }
+        watched.is_clock_behind |=
+            event == VIR_DOMAIN_EVENT_SUSPENDED || event == VIR_DOMAIN_EVENT_PMSUSPENDED;
         watched.look_now = true;
         pthread_cond_broadcast(&changed);
     }
@@ -92,7 +98,8 @@ static enum health ping(virDomainPtr domain, uint32_t heartbeat_ms, uint64_t sil
         free(answer);
         return HEALTH_WELL;
     }
-    if (error != VIR_ERR_AGENT_UNRESPONSIVE && error != VIR_ERR_ARGUMENT_UNSUPPORTED)
+    if (error != VIR_ERR_AGENT_UNRESPONSIVE && error != AGENT_COMMAND_TIMEOUT &&
+        error != VIR_ERR_ARGUMENT_UNSUPPORTED)
         return HEALTH_UNKNOWN;
     ret->silent_ms = silent_ms;
     return clock_boot_ms() - silent_ms >= heartbeat_ms ? HEALTH_SILENT : HEALTH_UNKNOWN;
@@ -123,6 +130,36 @@ static enum health examine(virDomainPtr domain, uint32_t heartbeat_ms, struct si
     return ping(domain, heartbeat_ms, before.silent_ms != 0 ? before.silent_ms : now_ms, since);
 }
 
+/* libvirt's own pauses, as for a snapshot, end without help. */
+static enum standstill standstill_of(int state, int reason)
+{
+    if (state == VIR_DOMAIN_PAUSED &&
+        (reason == VIR_DOMAIN_PAUSED_USER || reason == VIR_DOMAIN_PAUSED_WATCHDOG ||
+         reason == VIR_DOMAIN_PAUSED_FROM_SNAPSHOT || reason == VIR_DOMAIN_PAUSED_UNKNOWN))
+        return STANDSTILL_PAUSED;
+    return state == VIR_DOMAIN_PMSUSPENDED ? STANDSTILL_ASLEEP : STANDSTILL_NONE;
+}
+
+static void look_for_standstill(virDomainPtr domain)
+{
+    bool sets_clock = false;
+    int state, reason;
+
+    if (domain == NULL || virDomainGetState(domain, &state, &reason, 0) != 0)
+        return;
+    pthread_mutex_lock(&lock);
+    if (!watched.look_now) { /* Otherwise the state may be out of date already. */
+        if (watched.standstill != standstill_of(state, reason))
+            eventfd_write(health_fd, 1);
+        watched.standstill = standstill_of(state, reason);
+        sets_clock = watched.is_clock_behind && state == VIR_DOMAIN_RUNNING;
+        watched.is_clock_behind &= !sets_clock;
+    }
+    pthread_mutex_unlock(&lock);
+    if (sets_clock)
+        guest_clock_correct(domain);
+}
+
 static void look(const struct watched *w, struct since *since)
 {
     virDomainPtr domain = connection_get_guest(w->uuid, LOOK_MS);
@@ -132,6 +169,7 @@ static void look(const struct watched *w, struct since *since)
 
     if (w->resume_wanted && domain != NULL && virDomainGetState(domain, &state, NULL, 0) == 0)
         resumed = state != VIR_DOMAIN_PAUSED || virDomainResume(domain) == 0;
+    look_for_standstill(domain);
     health = examine(domain, w->heartbeat_ms, since);
     if (domain != NULL)
         virDomainFree(domain);
@@ -202,6 +240,26 @@ enum health watch_health(void)
     health = watched.health;
     pthread_mutex_unlock(&lock);
     return health;
+}
+
+enum standstill watch_standstill(void)
+{
+    enum standstill standstill;
+
+    pthread_mutex_lock(&lock);
+    standstill = watched.resume_wanted ? STANDSTILL_UNKNOWN : watched.standstill;
+    pthread_mutex_unlock(&lock);
+    return standstill;
+}
+
+void watch_released(bool has_stood_still)
+{
+    pthread_mutex_lock(&lock);
+    watched.standstill = STANDSTILL_UNKNOWN;
+    watched.is_clock_behind = has_stood_still;
+    watched.look_now = true;
+    pthread_cond_broadcast(&changed);
+    pthread_mutex_unlock(&lock);
 }
 
 enum ending watch_ending(void)

@@ -15,6 +15,9 @@ enum health {
     HEALTH_PANICKED, /* The guest stands still after a panic, and libvirt keeps it for people. */
 };
 
+/* Why a guest that has not failed does not run. */
+enum standstill { STANDSTILL_UNKNOWN, STANDSTILL_NONE, STANDSTILL_PAUSED, STANDSTILL_ASLEEP };
+
 enum ending {
     ENDING_UNKNOWN,
     ENDING_SHUT_DOWN, /* The guest has powered itself off. */
@@ -27,11 +30,14 @@ enum ending {
 };
 
 /* Connect to the libvirtd at `uri`, which is borrowed for ever. Returns a descriptor that is
- * readable when the health has changed. Once in a process. */
+ * readable when the health or the standstill has changed. Once in a process. */
 int watch_start(const char *uri);
 /* Watch this guest from now on. `heartbeat_ms`: how long its agent may be silent; 0: for ever. */
 void watch_guest(const char *uuid, uint32_t heartbeat_ms);
 enum health watch_health(void);
+enum standstill watch_standstill(void);
+/* Note that the start has let the guest run. `has_stood_still`: its clock must be corrected. */
+void watch_released(bool has_stood_still);
 /* Get why the guest's process has ended. Waits a moment for libvirt to say it. */
 enum ending watch_ending(void);
 /* Have the paused guest resumed as soon as libvirtd answers, or no longer. It must be held. */

@@ -1,0 +1,45 @@
+#include "resources/types/vm/definition.h"
+
+#include <stdlib.h>
+#include <sys/stat.h>
+
+#include "resources/types/vm/file.h"
+
+struct xml *definition_take(char *text, struct arena *a)
+{
+    struct xml *tree = text != NULL ? xml_parse(text, a, NULL) : NULL;
+
+    free(text);
+    return tree;
+}
+
+struct xml *definition_read(const char *given, virDomainPtr domain, struct arena *a)
+{
+    const char *text;
+
+    if (given[0] != '/')
+        return virDomainIsPersistent(domain) != 1
+                   ? NULL
+                   : definition_take(virDomainGetXMLDesc(domain, VIR_DOMAIN_XML_INACTIVE |
+                                                                     VIR_DOMAIN_XML_SECURE),
+                                     a);
+    text = file_read(given, a);
+    return text != NULL ? xml_parse(text, a, NULL) : NULL;
+}
+
+/* For a guest that has just stopped, libvirt answers with the definition. */
+struct xml *definition_read_live(virDomainPtr domain, struct arena *a)
+{
+    struct xml *live = definition_take(virDomainGetXMLDesc(domain, VIR_DOMAIN_XML_MIGRATABLE), a);
+
+    return live != NULL && virDomainIsActive(domain) == 1 ? live : NULL;
+}
+
+const char *definition_place(const char *given, const char *state_path, const char *node)
+{
+    struct stat file, states;
+    bool is_shared = given[0] == '/' && stat(given, &file) == 0 && stat(state_path, &states) == 0 &&
+                     file.st_dev == states.st_dev;
+
+    return is_shared ? given : node;
+}

@@ -1,0 +1,354 @@
+#include "resources/types/vm/devices.h"
+
+#include <strings.h>
+#include <sys/stat.h>
+
+#define NO_SOURCE "no source"
+
+/* These may be changed in a running guest, too, but another node may be unable to provide them. */
+static const char *const unkept[] = {"vcpu",  "memory", "hostdev", "filesystem",
+                                     "shmem", "rng",    "vsock",   NULL};
+
+/* ---------------------------------------------------------------- one device */
+
+/* Get the name of a device within its guest; NULL if the record does not cover the device. */
+static const char *key_of(const struct xml *e)
+{
+    const char *id = "";
+
+    if (strcmp(e->name, "disk") == 0)
+        id = xml_get(xml_find(e, "target"), "dev");
+    else if (strcmp(e->name, "interface") == 0)
+        id = xml_get(xml_find(e, "mac"), "address");
+    else if (strcmp(e->name, "controller") == 0 && xml_is(e, "type", "scsi"))
+        id = xml_is(e, "index", "") ? "0" : xml_get(e, "index");
+    return id[0] != '\0' ? arena_printf(e->arena, "%s %s", e->name, id) : NULL;
+}
+
+/* Get what is behind a device or a backing store; "" for NULL. */
+static const char *source_of(const struct xml *e)
+{
+    static const char *const names[] = {"network", "bridge", "file", "dev", "dir", "name", NULL};
+    const struct xml *source = xml_find(e, "source");
+
+    if (e == NULL)
+        return "";
+    if (!xml_is(source, "volume", ""))
+        return arena_printf(e->arena, "%s/%s", xml_get(source, "pool"), xml_get(source, "volume"));
+    for (const char *const *name = names; *name != NULL; name++)
+        if (!xml_is(source, *name, ""))
+            return xml_get(source, *name);
+    return NO_SOURCE;
+}
+
+static bool agree(const struct xml *a, const struct xml *b)
+{
+    return strcmp(source_of(a), source_of(b)) == 0;
+}
+
+const char *devices_disk_path(const struct xml *disk)
+{
+    return xml_get(xml_find(disk, "source"), xml_is(disk, "type", "block") ? "dev" : "file");
+}
+
+static struct xml *first_in(const struct xml *e, const char *path)
+{
+    const struct xml *list = xml_find(e, path);
+
+    return list != NULL ? list->children : NULL;
+}
+
+static bool belongs_to(const struct xml *device, const struct xml *entry)
+{
+    const char *key = key_of(device);
+
+    return key != NULL && strcasecmp(key, xml_get(entry, "key")) == 0;
+}
+
+static struct xml *device_in(const struct xml *domain, const struct xml *entry)
+{
+    struct xml *e = first_in(domain, "devices");
+
+    while (e != NULL && !belongs_to(e, entry))
+        e = e->next;
+    return e;
+}
+
+static struct xml *entry_of(const struct xml *record, const struct xml *device)
+{
+    struct xml *entry = xml_find(record, "device");
+
+    while (entry != NULL && !belongs_to(device, entry))
+        entry = xml_next(entry);
+    return entry;
+}
+
+static bool lists(const struct xml *entry, const char *name, const char *text)
+{
+    for (const struct xml *e = xml_find(entry, name); e != NULL; e = xml_next(e))
+        if (strcmp(e->text, text) == 0)
+            return true;
+    return false;
+}
+
+static void list(struct xml *entry, const char *name, const char *text)
+{
+    if (!lists(entry, name, text))
+        xml_add(entry, name)->text = text;
+}
+
+/* ------------------------------------------------------------------ applying */
+
+/* Like device_in(), but also finds a disk to which an edit has given a new target. */
+static struct xml *defined_in(const struct xml *domain, const struct xml *entry)
+{
+    const struct xml *now = xml_find(entry, "now/disk");
+    struct xml *e = device_in(domain, entry);
+
+    if (e != NULL || now == NULL)
+        return e;
+    for (e = xml_find(domain, "devices/disk"); e != NULL; e = xml_next(e))
+        if (entry_of(entry->parent, e) == NULL &&
+            (agree(e, now) || lists(entry, "former", source_of(e))))
+            break;
+    return e;
+}
+
+static bool is_out_of_date(const struct devices *d, const struct xml *entry)
+{
+    const struct xml *now = first_in(entry, "now"), *defined = defined_in(d->definition, entry);
+    const char *path = devices_disk_path(now);
+    struct stat of_now, of_defined;
+
+    if (agree(now, defined) || !lists(entry, "former", source_of(defined)) ||
+        lists(entry, "known-in", d->place))
+        return false;
+    /* A CD image that only the former node has must not prevent a failover. */
+    if (stat(path, &of_now) != 0)
+        return path[0] == '\0' || xml_find(now, "readonly") == NULL;
+    /* If the unrecorded run has written to the base, the overlay no longer fits it. */
+    return !d->has_gap || stat(devices_disk_path(defined), &of_defined) != 0 ||
+           of_defined.st_mtime <= of_now.st_mtime;
+}
+
+/* The other settings of the disk stay as they are defined. */
+static void replace_source(struct xml *disk, const struct xml *now)
+{
+    static const char *const parts[] = {"source", "backingStore", "auth", "encryption", NULL};
+    const char *format = xml_get(xml_find(now, "driver"), "type");
+    struct xml *driver = xml_find(disk, "driver");
+
+    xml_set(disk, "type", xml_get(now, "type"));
+    if (format[0] != '\0')
+        xml_set(driver != NULL ? driver : xml_add(disk, "driver"), "type", format);
+    for (const char *const *part = parts; *part != NULL; part++) {
+        xml_remove_all(disk, *part);
+        xml_copy(disk, xml_find(now, *part));
+    }
+}
+
+/* The device keeps its address, unless the definition has given that to another one since. */
+static void attach(struct xml *devices, const struct xml *now)
+{
+    struct xml *added = xml_copy(devices, now);
+    const char *address = xml_print(xml_find(now, "address"));
+
+    xml_remove_all(added, "boot");
+    for (const struct xml *e = devices->children; e != added; e = e->next)
+        if (strcmp(xml_print(xml_find(e, "address")), address) == 0)
+            xml_remove_all(added, "address");
+}
+
+static const char *describe(const struct xml *entry)
+{
+    const struct xml *now = first_in(entry, "now");
+    const char *key = xml_get(entry, "key");
+
+    if (now == NULL)
+        return arena_printf(entry->arena, "%s is detached", key);
+    if (strcmp(now->name, "disk") != 0 && strcmp(source_of(now), NO_SOURCE) == 0)
+        return arena_printf(entry->arena, "%s is attached", key);
+    return arena_printf(entry->arena, "%s has %s", key, source_of(now));
+}
+
+struct xml *devices_apply(const struct devices *d, const char **ret_changes)
+{
+    struct xml *domain = xml_copy(NULL, d->definition), *devices = xml_find(domain, "devices");
+    const char *changes = "";
+
+    for (const struct xml *entry = xml_find(d->record, "device"); entry != NULL;
+         entry = xml_next(entry)) {
+        const struct xml *now = first_in(entry, "now");
+        struct xml *defined = defined_in(domain, entry);
+
+        if (devices == NULL || !is_out_of_date(d, entry))
+            continue;
+        if (now != NULL && defined != NULL && strcmp(now->name, "disk") == 0) {
+            replace_source(defined, now);
+        } else {
+            xml_remove(defined);
+            if (now != NULL)
+                attach(devices, now);
+        }
+        changes = arena_printf(entry->arena, "%s%s%s", changes, changes[0] != '\0' ? ", " : "",
+                               describe(entry));
+    }
+    if (ret_changes != NULL)
+        *ret_changes = changes;
+    return domain;
+}
+
+/* ----------------------------------------------------------------- observing */
+
+static void add_entries(struct xml *record, const struct xml *live)
+{
+    for (const struct xml *e = first_in(live, "devices"); e != NULL; e = e->next)
+        if (key_of(e) != NULL && entry_of(record, e) == NULL)
+            xml_set(xml_add(record, "device"), "key", key_of(e));
+}
+
+/* Each start decides again which files libvirt is to leave alone: ownership.h. */
+static void drop_labels(const struct xml *disk)
+{
+    for (; disk != NULL; disk = xml_find(disk, "backingStore"))
+        for (struct xml *e = xml_find(disk, "source/seclabel"); e != NULL; e = xml_next(e))
+            if (xml_is(e, "model", "dac") && xml_is(e, "relabel", "no"))
+                xml_remove(e);
+}
+
+static void set_now(struct xml *entry, const struct xml *device)
+{
+    struct xml *now = xml_find(entry, "now");
+
+    if (now == NULL)
+        now = xml_add(entry, "now");
+    now->children = NULL;
+    xml_remove_all(xml_copy(now, device), "mirror");
+    drop_labels(now->children);
+    /* This also covers snapshots that were made while nobody was watching. */
+    for (const struct xml *e = xml_find(device, "backingStore"); xml_find(e, "source") != NULL;
+         e = xml_find(e, "backingStore"))
+        list(entry, "former", source_of(e));
+}
+
+/* Return whether a difference between the entry and the guest is a change that must be kept. */
+static bool is_change(const struct devices *d, const struct xml *entry, bool is_boot)
+{
+    if (is_boot) /* The definitions of the nodes may differ on purpose. */
+        return xml_find(entry, "former") != NULL;
+    if (xml_find(d->record, "booted") != NULL)
+        return true;
+    /* The guest has booted unobserved. libvirt invents MAC addresses and controllers, not disks. */
+    return strncmp(xml_get(entry, "key"), "disk ", 5) == 0 &&
+           device_in(d->definition, entry) == NULL;
+}
+
+/* Get how much a domain has of one of the `unkept` things. */
+static const char *amount(const struct xml *domain, const char *name, struct arena *a)
+{
+    const struct xml *setting = xml_find(domain, name);
+    unsigned count = 0;
+
+    if (setting != NULL)
+        return xml_is(setting, "current", "") ? setting->text : xml_get(setting, "current");
+    for (const struct xml *e = first_in(domain, "devices"); e != NULL; e = e->next)
+        count += strcmp(e->name, name) == 0;
+    return arena_printf(a, "%u", count);
+}
+
+static void note_boot(const struct devices *d, const struct xml *live)
+{
+    struct xml *booted;
+
+    xml_remove_all(d->record, "booted");
+    booted = xml_add(d->record, "booted");
+    xml_copy(booted, d->definition);
+    for (const char *const *name = unkept; *name != NULL; name++)
+        xml_set(booted, *name, amount(live, *name, d->record->arena));
+}
+
+void devices_observe(const struct devices *d, const struct xml *live, bool is_boot)
+{
+    const struct xml *asked = is_boot ? devices_apply(d, NULL) : NULL;
+
+    add_entries(d->record, live);
+    for (struct xml *entry = xml_find(d->record, "device"); entry != NULL;
+         entry = xml_next(entry)) {
+        const struct xml *device = device_in(live, entry), *before = first_in(entry, "now");
+
+        if (!agree(before, device)) {
+            if (is_change(d, entry, is_boot))
+                list(entry, "former", source_of(before));
+            xml_remove_all(entry, "known-in");
+        }
+        set_now(entry, device);
+        if (asked != NULL && !agree(device_in(d->definition, entry), device))
+            list(entry, "former", source_of(device_in(d->definition, entry)));
+        /* libvirt decides some things at each boot, such as to leave out an optional disk. */
+        if ((asked != NULL && !agree(device_in(asked, entry), device)) ||
+            xml_find(device, "transient") != NULL)
+            xml_remove_all(entry, "former");
+        if (d->definition != NULL && agree(device_in(d->definition, entry), device))
+            list(entry, "known-in", d->place);
+        if (device == NULL && xml_find(entry, "former") == NULL)
+            xml_remove(entry);
+    }
+    if (is_boot || xml_find(d->record, "booted") == NULL)
+        note_boot(d, live);
+}
+
+/* ----------------------------------------------------------------- comparing */
+
+bool devices_have_changed(const struct devices *d, bool is_from_file)
+{
+    const struct xml *domain = is_from_file ? d->definition : first_in(d->record, "booted");
+
+    for (const struct xml *entry = xml_find(d->record, "device"); entry != NULL;
+         entry = xml_next(entry))
+        if (xml_find(entry, "former") != NULL &&
+            !agree(device_in(domain, entry), first_in(entry, "now")))
+            return true;
+    return false;
+}
+
+static const char *print_hardware(struct xml *domain)
+{
+    static const char *const labels[] = {"uuid", "title", "description", "metadata", NULL};
+
+    for (const char *const *label = labels; *label != NULL; label++)
+        xml_remove_all(domain, *label);
+    return xml_print(domain);
+}
+
+bool devices_has_pending_edit(const struct devices *d)
+{
+    struct xml *booted = xml_copy(NULL, first_in(d->record, "booted"));
+    struct xml *defined = xml_copy(NULL, d->definition);
+
+    if (booted == NULL || defined == NULL)
+        return false;
+    for (const struct xml *entry = xml_find(d->record, "device"); entry != NULL;
+         entry = xml_next(entry)) {
+        struct xml *old = device_in(booted, entry), *edited = device_in(defined, entry);
+
+        /* An edit that only catches up with the running guest is in force already. */
+        if (!agree(old, edited) &&
+            (agree(edited, first_in(entry, "now")) || is_out_of_date(d, entry))) {
+            xml_remove(old);
+            xml_remove(edited);
+        }
+    }
+    return strcmp(print_hardware(booted), print_hardware(defined)) != 0;
+}
+
+const char *devices_unkept_change(const struct devices *d, const struct xml *live)
+{
+    const struct xml *booted = xml_find(d->record, "booted");
+    struct arena *a = d->record->arena;
+
+    for (const char *const *name = unkept; booted != NULL && *name != NULL; name++)
+        if (!xml_is(booted, *name, amount(live, *name, a)) &&
+            strcmp(amount(booted->children, *name, a), amount(d->definition, *name, a)) == 0)
+            return *name;
+    return NULL;
+}

@@ -1,0 +1,44 @@
+/* The record of a guest's disks, SCSI controllers and network interfaces.
+ *
+ * libvirt changes a running guest (snapshot, block copy, attach, detach) without changing its XML
+ * file, or its definition on other nodes. A boot from such a definition would lose data. So the
+ * record has an entry for each device:
+ *
+ *   <device key='disk vda'>
+ *     <now>         the device as the guest last had it; empty if it was detached
+ *     <former>      each source that it has had before; empty for the time before it was attached
+ *     <known-in>    each definition that has been seen to agree with <now>
+ *
+ * A definition that has a former source is out of date, and the record wins. If it has any other
+ * source, or has agreed before, an administrator has edited it, and the definition wins.
+ *
+ * All trees must share one arena. The only I/O is stat() of disk images. */
+#ifndef HOLDFAST_RESOURCES_VM_DEVICES_H
+#define HOLDFAST_RESOURCES_VM_DEVICES_H
+
+#include "resources/types/vm/xml.h"
+
+struct devices {
+    struct xml *record;
+    const struct xml *definition; /* NULL: it cannot be read now. */
+    const char *place;            /* Tells this definition from those of other nodes. */
+    bool has_gap;                 /* The guest has run since, and that run is not in the record. */
+};
+
+/* Get a copy of the definition, with the changes that it lacks. `ret_changes`, unless NULL, gets a
+ * description of these; "" if there are none. */
+struct xml *devices_apply(const struct devices *d, const char **ret_changes);
+/* Update the record from the XML of the running guest. `is_boot`: the guest has not yet run. */
+void devices_observe(const struct devices *d, const struct xml *live, bool is_boot);
+/* Return whether a device is not as it was defined at the boot, nor as an XML file defines it now.
+ */
+bool devices_have_changed(const struct devices *d, bool is_from_file);
+/* Return whether the definition has edits that only the next boot will put into force. */
+bool devices_has_pending_edit(const struct devices *d);
+/* Get the name of an element that has changed in the running guest, and that neither the record nor
+ * the definition has for the next boot; NULL: none. */
+const char *devices_unkept_change(const struct devices *d, const struct xml *live);
+/* Get the file or block device of a <disk>; "" if it has none. */
+const char *devices_disk_path(const struct xml *disk);
+
+#endif

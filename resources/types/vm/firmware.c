@@ -1,0 +1,142 @@
+#include "resources/types/vm/firmware.h"
+
+#include <ctype.h>
+#include <errno.h>
+#include <stdio.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "resources/types/vm/file.h"
+
+const char *firmware_key(enum firmware_part part)
+{
+    return part == FIRMWARE_TPM ? KEPT_TPM : KEPT_NVRAM;
+}
+
+const char *firmware_words(enum firmware_part part)
+{
+    return part == FIRMWARE_TPM ? "TPM state" : "UEFI variables";
+}
+
+static struct xml *emulator_of(const struct xml *domain)
+{
+    for (const struct xml *tpm = xml_find(domain, "devices/tpm"); tpm != NULL; tpm = xml_next(tpm))
+        if (xml_is(xml_find(tpm, "backend"), "type", "emulator"))
+            return xml_find(tpm, "backend");
+    return NULL;
+}
+
+/* Get the domain's UUID as libvirt spells it. */
+static const char *uuid_of(const struct xml *domain)
+{
+    char *uuid = arena_alloc(domain->arena, GUEST_UUID_BYTES);
+    size_t len = 0;
+
+    for (const char *at = xml_text(xml_find(domain, "uuid")); *at != '\0'; at++) {
+        if (len == 8 || len == 13 || len == 18 || len == 23)
+            uuid[len++] = '-';
+        if (isxdigit((unsigned char)*at) && len + 1 < GUEST_UUID_BYTES)
+            uuid[len++] = (char)tolower((unsigned char)*at);
+    }
+    return uuid;
+}
+
+static const char *tpm_path(const struct xml *domain)
+{
+    const struct xml *emulator = emulator_of(domain), *source = xml_find(emulator, "source");
+    bool is_old = xml_is(emulator, "version", "1.2");
+    const char *file = is_old ? "tpm-00.permall" : "tpm2-00.permall";
+
+    if (emulator == NULL || xml_find(domain, "uuid") == NULL)
+        return "";
+    if (xml_is(source, "type", "file"))
+        return xml_get(source, "path");
+    if (source != NULL)
+        return arena_printf(domain->arena, "%s/%s", xml_get(source, "path"), file);
+    return arena_printf(domain->arena, "/var/lib/libvirt/swtpm/%s/%s/%s", uuid_of(domain),
+                        is_old ? "tpm1.2" : "tpm2", file);
+}
+
+const char *firmware_path(const struct xml *domain, enum firmware_part part)
+{
+    const struct xml *nvram = xml_find(domain, "os/nvram"), *source = xml_find(nvram, "source");
+
+    if (part == FIRMWARE_TPM)
+        return tpm_path(domain);
+    return source != NULL ? xml_get(source, "file") : xml_text(nvram);
+}
+
+void firmware_make_persistent(struct xml *domain, const char *uuid)
+{
+    struct xml *emulator = emulator_of(domain);
+
+    if (emulator == NULL)
+        return;
+    xml_set(emulator, "persistent_state", "yes");
+    if (xml_find(domain, "uuid") == NULL && uuid[0] != '\0')
+        xml_add(domain, "uuid")->text = uuid;
+}
+
+/* ------------------------------------------------------------------- copying */
+
+static const char *stamp_of(const char *path, struct arena *a)
+{
+    return arena_printf(a, "%s.holdfast", path);
+}
+
+static bool is_stamped(const char *path, const char *kept, struct arena *a)
+{
+    const char *stamp = file_read(stamp_of(path, a), a);
+
+    return stamp != NULL && strcmp(stamp, basename(kept)) == 0;
+}
+
+/* A link or a block device is the administrator's own way to shared storage. */
+static bool is_special(const char *path)
+{
+    struct stat s;
+
+    return lstat(path, &s) == 0 && !S_ISREG(s.st_mode);
+}
+
+bool firmware_store(enum firmware_part part, const char *path, const char *kept, struct arena *a)
+{
+    if (is_special(path))
+        return true;
+    return access(kept, F_OK) == 0 &&
+           (is_stamped(path, kept, a) || file_write(stamp_of(path, a), basename(kept))) &&
+           file_copy(path, arena_printf(a, "%s/%s", kept, firmware_key(part)));
+}
+
+/* libvirt gives the last directory and its files to swtpm's user, who must be able to reach it. */
+static void make_parents(const char *path, struct arena *a)
+{
+    for (const char *at = path; (at = strchr(at + 1, '/')) != NULL;) {
+        const char *parent = arena_strndup(a, path, (size_t)(at - path));
+
+        if (mkdir(parent, 0711) == 0)
+            chmod(parent, 0711);
+    }
+}
+
+bool firmware_restore(enum firmware_part part, const char *path, const struct kept *kept,
+                      struct arena *a)
+{
+    const char *copy = arena_printf(a, "%s/%s", kept->path, firmware_key(part));
+    const char *replaced = arena_printf(a, "%s.replaced", path);
+    bool exists = access(path, F_OK) == 0;
+
+    if (is_special(path) || (exists && kept->has_gap))
+        return true;
+    if (is_stamped(path, kept->path, a)) {
+        file_copy(path, copy); /* This start may be cut short after it has outdated the stamp. */
+        return true;
+    }
+    if (access(copy, F_OK) != 0)
+        return errno == ENOENT;
+    make_parents(path, a);
+    /* The first file that is replaced may have been the only one of its kind. */
+    if (exists && access(replaced, F_OK) != 0 && rename(path, replaced) != 0)
+        return false;
+    return file_copy(copy, path);
+}

@@ -1,0 +1,30 @@
+/* The state of a guest's emulated TPM, and its UEFI variables. libvirt has each in a file on the
+ * node. The owner copies these files to the directory of kept.h, and the next owner copies them
+ * back before it starts the guest.
+ *
+ * FILE.holdfast names the run that last used FILE. If that is the guest's last run, FILE is at
+ * least as new as the copy: it is on the same node, or on shared storage. No clocks are compared.
+ *
+ * Functions that return bool set errno with false. Any thread. */
+#ifndef HOLDFAST_RESOURCES_VM_FIRMWARE_H
+#define HOLDFAST_RESOURCES_VM_FIRMWARE_H
+
+#include "resources/types/vm/kept.h"
+
+enum firmware_part { FIRMWARE_TPM, FIRMWARE_NVRAM, FIRMWARE_PARTS };
+
+/* Get the name of the part's copy, and of the record's attribute that has its last path. */
+const char *firmware_key(enum firmware_part part);
+const char *firmware_words(enum firmware_part part);
+/* Get the part's file as libvirtd sees it; "" if the domain has none, or does not say where. */
+const char *firmware_path(const struct xml *domain, enum firmware_part part);
+/* Make the TPM outlive the guest's process. A domain with a TPM but no UUID gets `uuid`. */
+void firmware_make_persistent(struct xml *domain, const char *uuid);
+
+/* Copy the file at `path` to the directory `kept`. */
+bool firmware_store(enum firmware_part part, const char *path, const char *kept, struct arena *a);
+/* Bring the file at `path` up to date. What it replaces is renamed to FILE.replaced. */
+bool firmware_restore(enum firmware_part part, const char *path, const struct kept *kept,
+                      struct arena *a);
+
+#endif

@@ -1,0 +1,19 @@
+/* Keeps the directory of kept.h up to date while the guest runs, because a failover comes without
+ * warning. Also gives the guest back a file that another node's libvirt has taken (ownership.h). A
+ * thread does the work, so storage that hangs holds up no check. Main thread only. */
+#ifndef HOLDFAST_RESOURCES_VM_KEEPER_H
+#define HOLDFAST_RESOURCES_VM_KEEPER_H
+
+#include "resources/types/vm/guest.h"
+
+/* Begin with the held guest. Later calls do nothing. wake() is called when there are new notices.
+ */
+void keeper_start(const struct guest *g);
+void keeper_tell_notices(void);
+/* Wait, for a limited time, until the running guest's devices are recorded. */
+void keeper_catch_up(const struct guest *g);
+/* Store the last state of a guest that has ended, in the newest StatePath. Returns NULL, or why the
+ * next boot may lack something. */
+const char *keeper_finish(const struct guest *g);
+
+#endif

@@ -1,0 +1,34 @@
+/* The directory GUEST.kept-TOKEN-RUN, with what the guest's next boot needs besides its definition
+ * and its disks: the record of devices.h, and the copies of firmware.h. It lies in StatePath, or
+ * without one in the monitor's directory.
+ *
+ * Each start renames the directory before the guest runs. So a former owner no longer finds it, and
+ * a start can tell that a run is missing from it, as one under an older release is.
+ *
+ * The functions set errno when they fail, and block while the storage hangs. */
+#ifndef HOLDFAST_RESOURCES_VM_KEPT_H
+#define HOLDFAST_RESOURCES_VM_KEPT_H
+
+#include "resources/types/vm/resumption.h"
+#include "resources/types/vm/xml.h"
+
+#define KEPT_RECORD "devices.xml"
+#define KEPT_TPM "tpm"
+#define KEPT_NVRAM "nvram"
+
+struct kept {
+    const char *path; /* NULL: there is no such directory. */
+    bool has_gap;     /* The guest may have run since without it. */
+};
+
+/* Find the newest directory of the guest. Changes nothing. */
+struct kept kept_find(const struct resumption *r);
+/* Get the path of this run's directory, with StatePath as `properties` have it. */
+const char *kept_path(const struct guest *g, const struct value *properties);
+/* Move the directory, also to another file system. If `from` is NULL, make an empty one. */
+bool kept_move(const char *from, const char *to, struct arena *a);
+/* Read the record in the directory `path`, which may be NULL. A missing record is an empty one.
+ * Returns NULL on failure. Any thread. */
+struct xml *kept_read_record(const char *path, struct arena *a);
+
+#endif

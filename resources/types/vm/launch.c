@@ -1,0 +1,230 @@
+#include "resources/types/vm/launch.h"
+
+#include <errno.h>
+#include <inttypes.h>
+#include <poll.h>
+#include <stdio.h>
+#include <strings.h>
+
+#include "base/clock.h"
+#include "base/error.h"
+#include "resources/types/vm/definition.h"
+#include "resources/types/vm/file.h"
+#include "resources/types/vm/firmware.h"
+#include "resources/types/vm/ownership.h"
+#include "resources/types/vm/transfer.h"
+
+enum { LOCK_RETRY_MS = 3000 };
+
+static const char *resource_id(struct driver *d)
+{
+    return arena_printf(&d->call, "%" PRIu64, d->id);
+}
+
+/* A resource may be deleted and created again, and each node may give the guest another UUID. */
+static bool is_foreign(struct driver *d, const struct devices *devices)
+{
+    const char *uuid = xml_text(xml_find(devices->definition, "uuid"));
+
+    return !xml_is(devices->record, "resource", "") &&
+           !xml_is(devices->record, "resource", resource_id(d)) && uuid[0] != '\0' &&
+           strcasecmp(xml_get(devices->record, "uuid"), uuid) != 0;
+}
+
+struct launch launch_read(const struct resumption *r)
+{
+    struct driver *d = r->guest->driver;
+    const char *given = driver_text(d, "Domain");
+    struct launch l = {.guest = r->guest, .kept = kept_find(r)};
+
+    l.devices.definition = definition_read(given, r->guest->domain, &d->call);
+    l.devices.place = definition_place(given, driver_text(d, "StatePath"), d->node);
+    l.devices.has_gap = l.kept.has_gap;
+    l.devices.record = kept_read_record(l.kept.path, &d->call);
+    if (l.devices.record == NULL) {
+        l.unread = arena_printf(&d->call, "cannot read %s/" KEPT_RECORD ": %s", l.kept.path,
+                                strerror(errno));
+    } else if (is_foreign(d, &l.devices)) {
+        l.foreign = l.kept.path;
+        l.kept.path = NULL;
+    }
+    if (l.unread != NULL || l.foreign != NULL)
+        l.devices.record = kept_read_record(NULL, &d->call);
+    return l;
+}
+
+/* Get where the copy of a part belongs; "" if the guest is no longer to have it. */
+static const char *destination(const struct launch *l, const struct xml *domain,
+                               enum firmware_part part)
+{
+    const char *path = firmware_path(domain, part);
+    const char *last = xml_get(l->devices.record, firmware_key(part));
+
+    if (part == FIRMWARE_NVRAM && path[0] == '\0') /* libvirt chooses the same path again. */
+        return last;
+    /* Another name means another version of the TPM, or variables for other firmware. */
+    return last[0] == '\0' || strcmp(basename(path), basename(last)) == 0 ? path : "";
+}
+
+static enum driver_outcome restore_firmware(const struct launch *l, const struct xml *domain,
+                                            const struct ownership *owner)
+{
+    struct arena *a = &l->guest->driver->call;
+
+    for (enum firmware_part part = 0; l->kept.path != NULL && part < FIRMWARE_PARTS; part++) {
+        const char *path = destination(l, domain, part);
+        const char *seen = arena_printf(a, "%s%s", guest_libvirt_root(l->guest->uri, a), path);
+
+        if (path[0] == '\0')
+            continue;
+        if (!firmware_restore(part, seen, &l->kept, a))
+            return driver_say(DRIVER_NOT_HERE, error_from_errno(errno),
+                              "cannot copy the guest's %s from %s to %s: %s", firmware_words(part),
+                              l->kept.path, path, strerror(errno));
+        if (part == FIRMWARE_NVRAM)
+            ownership_grant(owner, seen);
+    }
+    return DRIVER_DONE;
+}
+
+/* A file server keeps the locks of a dead node for a while. A saved guest has left no locks: there
+ * a lock means that something else is writing the disks, and a wait would not make the state fit.
+ */
+static enum transfer_result run_when_unlocked(const struct transfer *t,
+                                              char error[CONNECTION_ERROR_BYTES])
+{
+    uint64_t until_ms = clock_boot_ms() + t->limit_ms;
+    enum transfer_result result = transfer_run(t, error);
+
+    if (result != TRANSFER_LOCKED || t->kind == TRANSFER_RESTORE)
+        return result;
+    driver_log("waiting for the lock on a disk of the guest: %s", error);
+    driver_tell_notice(
+        TOPIC_STANDSTILL, NOTICE_WARNING,
+        "waiting for the lock on a disk of the guest; another process uses the disk, "
+        "or the file server still keeps the lock of a dead node");
+    while (result == TRANSFER_LOCKED && clock_boot_ms() + LOCK_RETRY_MS < until_ms) {
+        driver_progress(LOCK_RETRY_MS, "the lock on a disk of the guest");
+        poll(NULL, 0, LOCK_RETRY_MS);
+        result = transfer_run(t, error);
+    }
+    driver_drop_notice(TOPIC_STANDSTILL);
+    return result;
+}
+
+static enum driver_outcome fail_to_create(const struct launch *l, enum transfer_result result,
+                                          const char *saved, const char *error)
+{
+    const char *changes;
+
+    if (saved != NULL)
+        return driver_fail(
+            ERROR_RESOURCE_FAILED,
+            "cannot restore the guest: %s; its state is kept: remove %s to boot anew", error,
+            saved);
+    if (result == TRANSFER_LOCKED)
+        return driver_fail(
+            ERROR_RESOURCE_FAILED,
+            "a disk of the guest is still locked after TransferTimeout; if the guest "
+            "runs nowhere, release the lock on the file server: %s",
+            error);
+    driver_fail(ERROR_RESOURCE_FAILED, "cannot start the guest: %s", error);
+    devices_apply(&l->devices, &changes);
+    if (changes[0] != '\0')
+        driver_say_more("; remove %s/" KEPT_RECORD
+                        " to boot without the changes of its last run: %s",
+                        l->kept.path, changes);
+    return DRIVER_FAILED;
+}
+
+static enum driver_outcome create(const struct launch *l, struct xml *domain, const char *saved)
+{
+    const struct guest *g = l->guest;
+    const struct ownership owner = ownership_of(g->connection, domain);
+    const char *original = xml_print(domain), *unfixed;
+    struct transfer t = {.kind = saved != NULL ? TRANSFER_RESTORE : TRANSFER_CREATE,
+                         .connection = g->connection,
+                         .text = saved,
+                         .limit_ms = driver_number(g->driver, "TransferTimeout")};
+    char error[CONNECTION_ERROR_BYTES];
+    enum transfer_result result;
+
+    firmware_make_persistent(domain, xml_get(l->devices.record, "uuid"));
+    if (restore_firmware(l, domain, &owner) != DRIVER_DONE)
+        return DRIVER_NOT_HERE;
+    unfixed = xml_print(domain);
+    ownership_fix(g->connection, &owner, domain);
+    t.xml = xml_print(domain);
+    if (saved != NULL && strcmp(t.xml, original) == 0)
+        t.xml = NULL;
+    result = run_when_unlocked(&t, error);
+    /* The additions must not keep a guest from starting. For example, libvirt also leaves the
+     * backing files of an image alone, and the guest's user may be unable to read these. */
+    if (result == TRANSFER_FAILED && t.xml != NULL &&
+        (saved != NULL || strcmp(t.xml, unfixed) != 0)) {
+        driver_log("trying again, with libvirt setting the owner of the disks: %s", error);
+        t.xml = saved != NULL ? NULL : unfixed;
+        result = run_when_unlocked(&t, error);
+    }
+    return result == TRANSFER_DONE ? DRIVER_DONE : fail_to_create(l, result, saved, error);
+}
+
+enum driver_outcome launch_paused(const struct launch *l, const char *saved)
+{
+    const struct guest *g = l->guest;
+    const char *changes;
+    struct xml *domain;
+
+    driver_progress(CONNECTION_CALL_MS, "libvirt, and the files of the guest");
+    if (saved != NULL) {
+        domain = definition_take(
+            virDomainSaveImageGetXMLDesc(g->connection, saved, VIR_DOMAIN_SAVE_IMAGE_XML_SECURE),
+            &g->driver->call);
+        return domain != NULL ? create(l, domain, saved)
+                              : fail_to_create(l, TRANSFER_FAILED, saved, virGetLastErrorMessage());
+    }
+    if (l->unread != NULL)
+        return driver_say(DRIVER_NOT_HERE, ERROR_INVALID_DATA,
+                          "%s; remove it if the definition names the guest's present disks",
+                          l->unread);
+    domain = devices_apply(&l->devices, &changes);
+    if (domain == NULL)
+        return driver_say(DRIVER_NOT_HERE, ERROR_NOT_FOUND,
+                          "cannot read the definition of guest %s on this node", g->name);
+    if (changes[0] != '\0')
+        driver_log("booting with changes that the definition lacks: %s", changes);
+    return create(l, domain, NULL);
+}
+
+/* If this fails, keeper.h tries again, and warns. */
+static void record(const struct launch *l, const char *path, bool is_boot)
+{
+    struct guest *g = l->guest;
+    struct arena *a = &g->driver->call;
+    char error[CONNECTION_ERROR_BYTES];
+    const struct xml *live = guest_look_up(g, error) ? definition_read_live(g->domain, a) : NULL;
+
+    if (live == NULL)
+        return;
+    devices_observe(&l->devices, live, is_boot);
+    xml_set(l->devices.record, "resource", resource_id(g->driver));
+    xml_set(l->devices.record, "uuid", xml_text(xml_find(live, "uuid")));
+    file_write(arena_printf(a, "%s/" KEPT_RECORD, path), xml_print(l->devices.record));
+}
+
+enum driver_outcome launch_adopt(struct launch *l, bool is_boot)
+{
+    struct driver *d = l->guest->driver;
+    const char *path = kept_path(l->guest, d->properties);
+
+    driver_progress(CONNECTION_CALL_MS, "the directory %s", path);
+    if (l->foreign != NULL)
+        rename(l->foreign, arena_printf(&d->call, "%s-aside", l->foreign));
+    if (!kept_move(l->kept.path, path, &d->call) && l->kept.path != NULL)
+        return driver_say(DRIVER_NOT_HERE, error_from_errno(errno),
+                          "cannot move %s to %s: %s; make it writable", l->kept.path, path,
+                          strerror(errno));
+    l->kept.path = path;
+    record(l, path, is_boot);
+    return DRIVER_DONE;
+}

@@ -1,0 +1,24 @@
+/* Has libvirt make the paused guest, with all that the guest had at its last run: devices.h,
+ * firmware.h, ownership.h. The administrator's definition is never written. Valid for one call. */
+#ifndef HOLDFAST_RESOURCES_VM_LAUNCH_H
+#define HOLDFAST_RESOURCES_VM_LAUNCH_H
+
+#include "resources/types/vm/devices.h"
+#include "resources/types/vm/kept.h"
+
+struct launch {
+    struct guest *guest;
+    struct kept kept;
+    struct devices devices;
+    const char *foreign; /* The directory of an earlier guest with the same name; NULL: none. */
+    const char *unread;  /* Why the record cannot be read; NULL: it can. */
+};
+
+/* Read the definition and the record of a guest that has been looked up. Changes nothing. */
+struct launch launch_read(const struct resumption *r);
+/* Boot the guest, or restore it from the state `saved` unless that is NULL. */
+enum driver_outcome launch_paused(const struct launch *l, const char *saved);
+/* Make the directory of kept.h this run's. `is_boot`: the paused guest has just been booted. */
+enum driver_outcome launch_adopt(struct launch *l, bool is_boot);
+
+#endif

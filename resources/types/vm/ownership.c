@@ -1,0 +1,112 @@
+#include "resources/types/vm/ownership.h"
+
+#include <pwd.h>
+#include <stdlib.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "resources/driver/driver.h"
+#include "resources/types/vm/definition.h"
+
+static struct xml *label_in(const struct xml *e)
+{
+    struct xml *label = xml_find(e, "seclabel");
+
+    while (label != NULL && !xml_is(label, "model", "dac"))
+        label = xml_next(label);
+    return label;
+}
+
+static const char *default_label(virConnectPtr connection, struct arena *a)
+{
+    const struct xml *host = definition_take(virConnectGetCapabilities(connection), a);
+
+    for (const struct xml *e = xml_find(host, "host/secmodel"); e != NULL; e = xml_next(e))
+        if (strcmp(xml_text(xml_find(e, "model")), "dac") == 0)
+            return xml_text(xml_find(e, "baselabel"));
+    return "";
+}
+
+/* A label is USER:GROUP, each a name or a number. */
+struct ownership ownership_of(virConnectPtr connection, const struct xml *domain)
+{
+    const struct xml *own = label_in(domain);
+    struct passwd account, *found = NULL;
+    const char *label, *colon;
+    char buffer[4096];
+
+    if (xml_is(own, "relabel", "no") || xml_is(own, "type", "none"))
+        return (struct ownership){0};
+    label = xml_is(own, "type", "static") ? xml_text(xml_find(own, "label"))
+                                          : default_label(connection, domain->arena);
+    colon = strchr(label, ':');
+    if (colon == NULL)
+        return (struct ownership){0};
+    if (label[0] != '+')
+        getpwnam_r(arena_strndup(domain->arena, label, (size_t)(colon - label)), &account, buffer,
+                   sizeof buffer, &found);
+    return (struct ownership){found != NULL ? found->pw_uid : (uid_t)strtoul(label, NULL, 10),
+                              colon[1] == '+' ? (gid_t)strtoul(colon + 1, NULL, 10) : (gid_t)-1};
+}
+
+static const char *volume_path(virConnectPtr connection, const struct xml *source)
+{
+    virStoragePoolPtr pool = virStoragePoolLookupByName(connection, xml_get(source, "pool"));
+    virStorageVolPtr volume =
+        pool != NULL ? virStorageVolLookupByName(pool, xml_get(source, "volume")) : NULL;
+    char *found = volume != NULL ? virStorageVolGetPath(volume) : NULL;
+    const char *path = found != NULL ? arena_printf(source->arena, "%s", found) : "";
+
+    free(found);
+    if (volume != NULL)
+        virStorageVolFree(volume);
+    if (pool != NULL)
+        virStoragePoolFree(pool);
+    return path;
+}
+
+const char *ownership_image(virConnectPtr connection, const struct xml *disk)
+{
+    const struct xml *source = xml_find(disk, "source");
+
+    if (source == NULL || xml_is(disk, "device", "cdrom") || xml_find(disk, "readonly") != NULL ||
+        xml_find(disk, "shareable") != NULL || xml_find(disk, "transient") != NULL)
+        return "";
+    return xml_is(disk, "type", "volume") ? volume_path(connection, source)
+                                          : xml_get(source, "file");
+}
+
+bool ownership_is_fixed(const struct xml *disk)
+{
+    return xml_is(label_in(xml_find(disk, "source")), "relabel", "no");
+}
+
+bool ownership_grant(const struct ownership *o, const char *path)
+{
+    struct stat s;
+
+    if (o->user == 0 || stat(path, &s) != 0 || !S_ISREG(s.st_mode))
+        return false;
+    if (s.st_uid == o->user || (s.st_mode & (s.st_gid == o->group ? S_IWGRP : S_IWOTH)) != 0)
+        return true;
+    /* A guest's user that has replaced its file by a link must not get the link's target. */
+    if (lstat(path, &s) != 0 || (S_ISLNK(s.st_mode) && s.st_uid != 0) ||
+        (S_ISLNK(s.st_mode) ? chown : lchown)(path, o->user, (gid_t)-1) != 0)
+        return false;
+    driver_log("gave %s to the guest's user, %u", path, (unsigned)o->user);
+    return true;
+}
+
+void ownership_fix(virConnectPtr connection, const struct ownership *o, struct xml *domain)
+{
+    for (struct xml *disk = xml_find(domain, "devices/disk"); disk != NULL; disk = xml_next(disk)) {
+        struct xml *source = xml_find(disk, "source"), *label = label_in(source);
+
+        if ((label != NULL && !ownership_is_fixed(disk)) ||
+            !ownership_grant(o, ownership_image(connection, disk)) || label != NULL)
+            continue;
+        label = xml_add(source, "seclabel");
+        xml_set(label, "model", "dac");
+        xml_set(label, "relabel", "no");
+    }
+}

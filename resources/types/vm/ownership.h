@@ -1,0 +1,31 @@
+/* Who owns the image files that a guest writes.
+ *
+ * libvirt gives them to the guest's user at a start, and to root when it finds the guest gone. A
+ * former owner may find that long after the failover, and NFS checks the permission of each write.
+ * So the driver gives the files to the guest's user, and tells libvirt to leave them alone. Block
+ * devices are not concerned: each node has its own device files. Any thread. */
+#ifndef HOLDFAST_RESOURCES_VM_OWNERSHIP_H
+#define HOLDFAST_RESOURCES_VM_OWNERSHIP_H
+
+#include <sys/types.h>
+
+#include "resources/types/vm/connection.h"
+#include "resources/types/vm/xml.h"
+
+struct ownership {
+    uid_t user; /* 0: nothing needs to be done, or can be. */
+    gid_t group;
+};
+
+/* Get the user to whom libvirt would give the domain's files. */
+struct ownership ownership_of(virConnectPtr connection, const struct xml *domain);
+/* Get the file that the guest writes for a <disk>; "" if there is none. */
+const char *ownership_image(virConnectPtr connection, const struct xml *disk);
+/* Return whether libvirt leaves the owner of the disk's file alone. */
+bool ownership_is_fixed(const struct xml *disk);
+/* Make sure that the user can write the file, and return whether that is so. */
+bool ownership_grant(const struct ownership *o, const char *path);
+/* Grant the domain's images, and change the domain so that libvirt leaves them alone. */
+void ownership_fix(virConnectPtr connection, const struct ownership *o, struct xml *domain);
+
+#endif

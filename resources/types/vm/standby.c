@@ -1,0 +1,105 @@
+/* Checks whether this node could start the guest. Opens no image: the guest may run elsewhere. */
+#include <errno.h>
+#include <net/if.h>
+#include <unistd.h>
+
+#include "base/error.h"
+#include "resources/types/vm/launch.h"
+
+enum { CONNECT_MS = 3000 };
+
+static bool lacks_file(const struct driver *d, const char *what, const char *path, int mode)
+{
+    int error = path[0] != '/' || access(path, mode) == 0 ? 0 : errno;
+
+    /* With root_squash, the guest's user may see more than root does. */
+    if (error == 0 || (error == EACCES && mode == F_OK) || driver_may_be_provided(d, path))
+        return false;
+    driver_say(DRIVER_NOT_HERE, error_from_errno(error), "cannot use %s %s: %s", what, path,
+               strerror(error));
+    return true;
+}
+
+static bool is_network_down(virConnectPtr connection, const char *name)
+{
+    virNetworkPtr network = virNetworkLookupByName(connection, name);
+    bool is_down;
+
+    if (network == NULL)
+        return virGetLastErrorCode() == VIR_ERR_NO_NETWORK;
+    is_down = virNetworkIsActive(network) == 0;
+    virNetworkFree(network);
+    return is_down;
+}
+
+static bool lacks_network(const struct guest *g, const struct xml *interface)
+{
+    const char *type = xml_get(interface, "type");
+    bool is_direct = strcmp(type, "direct") == 0, lacks = false;
+    const char *name = xml_get(xml_find(interface, "source"), is_direct ? "dev" : type);
+
+    if (strcmp(type, "network") == 0)
+        lacks = is_network_down(g->connection, name);
+    else if (is_direct || strcmp(type, "bridge") == 0)
+        lacks = if_nametoindex(name) == 0;
+    if (!lacks || driver_may_be_provided(g->driver, NULL))
+        return false;
+    driver_say(DRIVER_NOT_HERE, ERROR_NOT_FOUND, "the guest's %s %s is missing or not started",
+               is_direct ? "interface" : type, name);
+    return true;
+}
+
+static bool lacks_device(const struct guest *g, const struct xml *domain)
+{
+    static const char *const files[] = {"devices/emulator", "os/loader", "os/kernel", "os/initrd",
+                                        NULL};
+    const struct driver *d = g->driver;
+
+    for (const char *const *file = files; *file != NULL; file++)
+        if (lacks_file(d, "the guest's file", xml_text(xml_find(domain, *file)), F_OK))
+            return true;
+    for (const struct xml *e = xml_find(domain, "devices/disk"); e != NULL; e = xml_next(e))
+        if (!xml_is(xml_find(e, "source"), "startupPolicy", "optional") &&
+            lacks_file(d, "the guest's disk", devices_disk_path(e), F_OK))
+            return true;
+    for (const struct xml *e = xml_find(domain, "devices/interface"); e != NULL; e = xml_next(e))
+        if (lacks_network(g, e))
+            return true;
+    return xml_is(domain, "type", "kvm") && lacks_file(d, "the device", "/dev/kvm", F_OK);
+}
+
+static enum driver_outcome check_definition(struct guest *g)
+{
+    struct resumption from = {.guest = g, .folder_count = 1};
+    char error[CONNECTION_ERROR_BYTES];
+    struct launch l;
+
+    if (guest_identify(g) != DRIVER_DONE)
+        return DRIVER_NOT_HERE;
+    if (!guest_look_up(g, error))
+        return DRIVER_DONE;
+    if (g->domain == NULL && !g->is_from_file)
+        return driver_may_be_provided(g->driver, NULL) ? DRIVER_DONE : guest_fail_undefined(g);
+    from.folders[0] = guest_state_folder(g, g->driver->properties);
+    l = launch_read(&from);
+    return lacks_device(g, devices_apply(&l.devices, NULL)) ? DRIVER_NOT_HERE : DRIVER_DONE;
+}
+
+enum driver_outcome guest_could_start(struct guest *g)
+{
+    struct driver *d = g->driver;
+    const char *given = driver_text(d, "Domain");
+    char error[CONNECTION_ERROR_BYTES];
+
+    if (g->uri == NULL)
+        return DRIVER_DONE;
+    if (lacks_file(d, "StatePath", driver_text(d, "StatePath"), W_OK))
+        return DRIVER_NOT_HERE;
+    g->connection = connection_get(CONNECT_MS);
+    if (g->connection == NULL && connection_describe(error) && !driver_may_be_provided(d, NULL))
+        return driver_say(DRIVER_NOT_HERE, ERROR_SERVICE_NOT_ACTIVE, "%s; start libvirtd", error);
+    if (g->connection == NULL ||
+        (given[0] == '/' && access(given, F_OK) != 0 && driver_may_be_provided(d, given)))
+        return DRIVER_DONE;
+    return check_definition(g);
+}
