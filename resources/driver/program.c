@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "base/clock.h"
+#include "base/escapes.h"
 #include "base/pidfd.h"
 #include "base/script_flaw.h"
 #include "resources/driver/driver.h"
@@ -119,7 +120,8 @@ static void read_tail(off_t from, char tail[PROGRAM_TAIL_BYTES])
         if (text[i] == '\0')
             text[i] = ' ';
     char *struck = driver_secrets_struck(text, is_cut);
-    len = strlen(struck);
+    len = escapes_strip(struck, strlen(struck));
+    struck[len] = '\0';
     snprintf(tail, PROGRAM_TAIL_BYTES, "%.*s", PROGRAM_TAIL_BYTES - 1,
              struck + (len < PROGRAM_TAIL_BYTES ? 0 : len - (PROGRAM_TAIL_BYTES - 1)));
     free(struck);

@@ -187,7 +187,7 @@ def test_a_certificate_near_its_end_needs_attention_and_replaces_no_good_one(clu
 def test_logs_and_failures_have_no_colour_codes(cluster, api, tmp_path):
     script = tmp_path / "script"
     script.write_text('#!/bin/sh\ncase $1 in offline | terminate) exit 0 ;; esac\n'
-                      "printf '\\033[1;31mERROR\\033[0m: no disk\\n' >&2; exit 1\n")
+                      "printf '\\033[1;31mERROR\\033[0m: no disk\\n\\033[0m' >&2; exit 1\n")
     script.chmod(0o755)
     api("PUT", "/groups/red", {"resources": [{
         "name": "red", "type": "script",
