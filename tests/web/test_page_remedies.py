@@ -115,7 +115,7 @@ class Remedies(Visitor):
         page.wait_text("mail has failed", within="#care")
         page.press("Drain…", within=card("n3"))
         assert "mail" not in page.wait_text("The drain would fail", within=DIALOG)
-        self.confirm("Drain n3 for maintenance", outcome="The drain has not succeeded")
+        self.confirm("Drain n3 for maintenance", outcome="failed")
         self.change("group.offline", name="mail")
         self.change("resource.set", name="nfs", possible=[])
         self.mend("n3 could not be drained", "Drain it again…", "Drain n3 for maintenance",
