@@ -10,6 +10,7 @@ import tempfile
 PACKAGE = "linux-image-amd64"
 NEEDED = ["virtio_pci", "virtio_console", "virtio_net", "virtio_blk", "9pnet_virtio", "9p",
           "overlay", "ext4", "lpc_ich"]
+STORAGE = ["nfsd", "nfsv4", "dm_mod", "dm_snapshot", "loop"]
 WATCHDOGS = ["softdog", "i6300esb", "iTCO_wdt"]
 PROGRAMS = ["sh", "mount", "mkdir", "rm", "ip", "modprobe", "switch_root"]
 
@@ -20,7 +21,7 @@ mkdir -p /proc /sys /dev /run /below /own /changes /root
 mount -t proc proc /proc
 mount -t sysfs sysfs /sys
 mount -t devtmpfs dev /dev
-modprobe -a {" ".join(NEEDED + WATCHDOGS)}
+modprobe -a {" ".join(NEEDED + STORAGE + WATCHDOGS)}
 ip link set lo up
 ip address add "$address" dev eth0
 ip link set eth0 up
@@ -73,7 +74,7 @@ def fill(root: pathlib.Path, kernel: pathlib.Path, version: str) -> None:
         for library in re.findall(r"(/\S+) \(0x", run("ldd", found)):
             copy(library, root / library[1:])
     needed = run("modprobe", "--dirname", kernel, "--set-version", version, "--show-depends",
-                 "--all", *NEEDED, *WATCHDOGS)
+                 "--all", *NEEDED, *STORAGE, *WATCHDOGS)
     for module in re.findall(r"^insmod (\S+)", needed, re.M):
         copy(module, root / pathlib.Path(module).relative_to(kernel))
     run("depmod", "--basedir", root, version)
