@@ -6,13 +6,15 @@
  * 3. The next node asks the network, and waits until no other machine answers for the address.
  *
  * Invariant: an address that is gone is neither renewed nor announced, because another node may
- * have it by now. A renewal would add it again, so each one follows a look at the interface. */
+ * have it by now. A renewal would add it again, so each one follows a look at the interface. Only
+ * put_back() adds it again, under the conditions of a start. */
 #include <arpa/inet.h>
 #include <errno.h>
 #include <net/if.h>
 #include <poll.h>
 #include <sched.h>
 #include <sys/mman.h>
+#include <sys/param.h>
 #include <unistd.h>
 
 #include "base/clock.h"
@@ -23,6 +25,9 @@
 #include "resources/types/address/place.h"
 
 enum { RENEWALS_PER_LIFETIME = 3, FIRST_PAUSE_MS = 250, CONFLICT_PAUSE_MS = 50 };
+enum { PUT_BACKS_MAX = 10, PUT_BACK_PERIOD_MS = 60000, PUT_BACK_PROBE_MS_MAX = 1000 };
+enum { PROBES_AFTER_CONFLICT = 3 };
+enum { TOPIC_CONFLICT, TOPIC_REMOVED, TOPIC_AMBIGUOUS, TOPIC_CARRIER };
 
 /* A process is the driver of one resource, so these are the state of the process. */
 static struct hold hold;
@@ -31,6 +36,8 @@ static struct neighbours neighbours = {.fd = -1, .hold = &hold};
 static int changes = -1; /* See interfaces_watch(). */
 static unsigned announced;
 static uint64_t renew_ms, announce_ms; /* When the next one is due. */
+static uint64_t expiry_ms; /* The kernel keeps the address at least until then; 0: unknown. */
+static unsigned probes_left; /* A conflict is over when this many more probes get no answer. */
 
 static enum driver_outcome cannot(const char *what, int error)
 {
@@ -56,50 +63,170 @@ static enum driver_outcome check_interface(enum driver_outcome outcome, struct i
                                  : "is down: bring it up (ip link set)");
 }
 
-static void announce(struct driver *d)
+static bool has_announcements_left(const struct driver *d)
 {
-    if (announced < driver_number(d, "Announcements")) {
-        neighbours_announce(&neighbours);
-        announce_ms = clock_boot_ms() + ((uint64_t)FIRST_PAUSE_MS << announced++);
-    } else {
-        close(neighbours.fd);
-        neighbours.fd = -1;
-    }
+    return neighbours.fd >= 0 && announced < driver_number(d, "Announcements");
+}
+
+static void restart_announcements(void)
+{
+    announced = 0;
+    announce_ms = 0;
+}
+
+static void announce_if_due(const struct driver *d, const struct interface *interface)
+{
+    if (memcmp(neighbours.mac, interface->mac, ETH_ALEN) != 0)
+        restart_announcements();
+    memcpy(neighbours.mac, interface->mac, ETH_ALEN);
+    if (!has_announcements_left(d) || clock_boot_ms() < announce_ms)
+        return;
+    neighbours_announce(&neighbours);
+    announce_ms = clock_boot_ms() + ((uint64_t)FIRST_PAUSE_MS << announced++);
+}
+
+static bool detects_conflicts(const struct driver *d)
+{
+    return neighbours.fd >= 0 && driver_number(d, "ProbeTime") != 0;
+}
+
+/* A conflict does not fail the resource: no other node could start it. */
+static void report_conflict(struct driver *d)
+{
+    uint8_t mac[ETH_ALEN];
+
+    if (!detects_conflicts(d) || !neighbours_hear_claim(&neighbours, mac))
+        return;
+    probes_left = PROBES_AFTER_CONFLICT + 1;
+    driver_tell_notice(TOPIC_CONFLICT, NOTICE_WARNING,
+                       "the machine with the hardware address %s has %s, too, and clients may "
+                       "reach it instead: remove the address there",
+                       neighbours_format(mac, &d->call), address_text);
 }
 
 static int renew(struct driver *d, const struct assigned_list *list)
 {
-    uint32_t lifetime_s = driver_number(d, "Lifetime");
+    static bool shares_route;
+    uint32_t lifetime_s = driver_number(d, "Lifetime"), lifetime_ms = lifetime_s * 1000;
+    bool with_route = place_wants_route(list, &hold);
 
-    renew_ms = clock_boot_ms() + lifetime_s * 1000 / RENEWALS_PER_LIFETIME;
-    return interface_put_address(&hold, lifetime_s, !place_has_route(list, &hold));
+    renew_ms = clock_boot_ms() + lifetime_ms / RENEWALS_PER_LIFETIME;
+    expiry_ms = clock_boot_ms() + lifetime_ms - FIRST_PAUSE_MS;
+    /* The IPv6 addresses of a subnet share one route, which gets the lifetime of each renewal. So
+     * leave that route alone if it was ever the node's: its address may return at any moment. */
+    shares_route |= hold.address.family == AF_INET6 && !with_route;
+    int error = interface_put_address(&hold, lifetime_s, with_route && !shares_route);
+    return error == 0 && with_route && shares_route ? interface_put_route(&hold, lifetime_s) : error;
+}
+
+/* Removing the first address of an IPv4 subnet must not take the others along. */
+static int protect_secondaries(void)
+{
+    return hold.address.family == AF_INET ? interface_promote_secondaries(hold.address.interface)
+                                          : 0;
+}
+
+/* Connections survive this: the address is away only between two system calls. */
+static int remove_and_add(struct driver *d, const struct assigned_list *list)
+{
+    int error = protect_secondaries();
+
+    if (error != 0)
+        return error;
+    return hold_address_end(&hold) ? renew(d, list) : errno;
+}
+
+static enum driver_outcome fail_as_gone(const char *why)
+{
+    return driver_fail(ERROR_RESOURCE_FAILED, "%s is gone from %s: %s", address_text,
+                       interface_name, why);
+}
+
+/* Count a removal, and return how many there were in the present period. */
+static unsigned count_removal(void)
+{
+    static uint64_t period_end_ms;
+    static unsigned count;
+
+    if (clock_boot_ms() >= period_end_ms) {
+        period_end_ms = clock_boot_ms() + PUT_BACK_PERIOD_MS;
+        count = 0;
+    }
+    return ++count;
+}
+
+/* Add the address again after another program, such as a network manager, has removed it. */
+static enum driver_outcome put_back(struct driver *d)
+{
+    uint32_t probe_ms = MIN(driver_number(d, "ProbeTime"), PUT_BACK_PROBE_MS_MAX);
+    struct interface interface;
+    struct assigned_list list;
+    uint8_t mac[ETH_ALEN];
+    int error = 0;
+
+    if (clock_boot_ms() >= expiry_ms)
+        return fail_as_gone("it was removed, or Holdfast stood still for its Lifetime");
+    if (driver_in_maintenance())
+        return fail_as_gone("another program has removed it");
+    if (count_removal() > PUT_BACKS_MAX)
+        return fail_as_gone("another program keeps removing it; check the network manager");
+    poll(NULL, 0, CONFLICT_PAUSE_MS); /* `ip address flush` repeats until no address is left. */
+    if (detects_conflicts(d))
+        error = neighbours_probe(&neighbours, probe_ms, mac);
+    if (error == EADDRINUSE)
+        return fail_as_gone(arena_printf(&d->call, "the machine with the hardware address %s has it",
+                                         neighbours_format(mac, &d->call)));
+    if (check_interface(DRIVER_FAILED, &interface) != DRIVER_DONE)
+        return DRIVER_FAILED;
+    if (holds_lease_end_ms(d->holds) != 0)
+        return fail_as_gone("the lease has expired");
+    if (error == 0)
+        error = interfaces_list_addresses(hold.address.family, &d->call, &list);
+    if (error != 0 || (error = protect_secondaries()) != 0 || (error = renew(d, &list)) != 0)
+        return cannot("put back", error);
+    restart_announcements();
+    driver_tell_notice(TOPIC_REMOVED, NOTICE_INFO,
+                       "another program removed %s from %s, and Holdfast put it back", address_text,
+                       interface_name);
+    return DRIVER_DONE;
+}
+
+static enum driver_outcome keep_assigned(struct driver *d)
+{
+    struct assigned_list list;
+    int error = interfaces_list_addresses(hold.address.family, &d->call, &list);
+
+    if (error != 0)
+        return cannot("look for", error);
+    if (place_find(&list, &hold) == NULL)
+        return put_back(d);
+    if (place_is_outdated(&list, &hold))
+        error = remove_and_add(d, &list);
+    else if (clock_boot_ms() >= renew_ms)
+        error = renew(d, &list);
+    return error == 0 ? DRIVER_DONE : cannot("renew", error);
 }
 
 /* Check interface and address, renew and announce if that is due, and plan the next time. */
 static enum driver_outcome keep(struct driver *d)
 {
-    struct interface interface;
-    struct assigned_list list;
+    struct interface interface = {0};
     enum driver_outcome outcome;
-    int error;
 
     interfaces_drain(changes);
-    if ((outcome = check_interface(DRIVER_FAILED, &interface)) != DRIVER_DONE)
+    outcome = check_interface(DRIVER_FAILED, &interface);
+    if (outcome == DRIVER_DONE)
+        driver_drop_notice(TOPIC_CARRIER);
+    else if (interface.up && driver_in_maintenance()) /* A failure would let the address expire. */
+        driver_tell_notice(TOPIC_CARRIER, NOTICE_WARNING, "interface %s has no carrier",
+                           interface_name);
+    else
         return outcome;
-    if ((error = interfaces_list_addresses(hold.address.family, &d->call, &list)) != 0)
-        return cannot("look for", error);
-    if (place_find(&list, &hold) == NULL)
-        return driver_fail(ERROR_RESOURCE_FAILED, "%s is gone from %s: %s", address_text,
-                           interface_name,
-                           renew_ms != 0 && clock_boot_ms() < renew_ms + FIRST_PAUSE_MS
-                               ? "another program has removed it"
-                               : "it was removed, or Holdfast stood still for its Lifetime");
-    if (clock_boot_ms() >= renew_ms && (error = renew(d, &list)) != 0)
-        return cannot("renew", error);
-    memcpy(neighbours.mac, interface.mac, ETH_ALEN);
-    if (neighbours.fd >= 0 && clock_boot_ms() >= announce_ms)
-        announce(d);
-    uint64_t next_ms = neighbours.fd >= 0 && announce_ms < renew_ms ? announce_ms : renew_ms;
+    if ((outcome = keep_assigned(d)) != DRIVER_DONE)
+        return outcome;
+    report_conflict(d);
+    announce_if_due(d, &interface);
+    uint64_t next_ms = has_announcements_left(d) ? MIN(announce_ms, renew_ms) : renew_ms;
     uint64_t now_ms = clock_boot_ms();
     driver_wake_in(next_ms > now_ms ? (uint32_t)(next_ms - now_ms) : 0);
     return DRIVER_DONE;
@@ -124,7 +251,9 @@ static enum driver_outcome prepare(enum driver_outcome if_unusable, struct arena
 
     inet_ntop(hold.address.family, hold.address.bytes, address_text, sizeof address_text);
     if_indextoname(hold.address.interface, interface_name);
-    if (!claim_take(arena_printf(a, "address %s", address_text)))
+    const char *zone =
+        place_is_link_local(&hold) ? arena_printf(a, "%%%u", hold.address.interface) : "";
+    if (!claim_take(arena_printf(a, "address %s%s", address_text, zone)))
         return errno != EWOULDBLOCK
                    ? cannot("claim", errno)
                    : driver_fail(ERROR_CLUSTER_IPADDR_IN_USE,
@@ -150,14 +279,13 @@ static enum driver_outcome wait_until_free(struct driver *d)
     uint8_t mac[ETH_ALEN];
     int error;
 
-    if (neighbours.fd < 0 || probe_ms == 0)
+    if (!detects_conflicts(d))
         return DRIVER_DONE;
     driver_progress(probe_ms, "answers for %s", address_text);
     while ((error = neighbours_probe(&neighbours, probe_ms, mac)) == EADDRINUSE) {
         bool is_first = other == NULL;
 
-        other = arena_printf(&d->call, "%02x:%02x:%02x:%02x:%02x:%02x", mac[0], mac[1], mac[2],
-                             mac[3], mac[4], mac[5]);
+        other = neighbours_format(mac, &d->call);
         if (clock_boot_ms() >= end_ms)
             return driver_fail(ERROR_CLUSTER_IPADDR_IN_USE,
                                "the machine with the hardware address %s has %s: choose another "
@@ -180,9 +308,7 @@ static enum driver_outcome add(struct driver *d, bool *ret_found)
 
     if (error != 0)
         return cannot("look for", error);
-    /* Removing the first address of an IPv4 subnet would take the others along. */
-    if (hold.address.family == AF_INET && !place_has_primary(&list, &hold) &&
-        (error = interface_promote_secondaries(hold.address.interface)) != 0)
+    if ((error = protect_secondaries()) != 0)
         return cannot("set promote_secondaries for", error);
     if (!holds_take(d->holds, &hold))
         return cannot("note the hold on", errno);
@@ -194,6 +320,11 @@ static enum driver_outcome add(struct driver *d, bool *ret_found)
             holds_drop(d->holds, HOLD_ADDRESS);
         return cannot("add", error);
     }
+    if (driver_text(d, "Interface")[0] == '\0' && place_is_ambiguous(&list, &hold))
+        driver_tell_notice(TOPIC_AMBIGUOUS, NOTICE_WARNING,
+                           "the link-local address %s fits several links, and was put on %s: set "
+                           "Interface",
+                           address_text, interface_name);
     *ret_found = found != NULL;
     return DRIVER_DONE;
 }
@@ -224,14 +355,38 @@ static enum driver_outcome address_find(struct driver *d)
 {
     if (!holds_find(d->holds, HOLD_ADDRESS, &hold))
         return driver_fail(ERROR_RESOURCE_FAILED, "the hold on its address is gone");
+    probes_left = PROBES_AFTER_CONFLICT; /* The former driver may have reported a conflict. */
     enum driver_outcome outcome = prepare(DRIVER_FAILED, &d->call);
     return outcome == DRIVER_DONE ? begin_keeping(d) : outcome;
 }
 
 static enum driver_outcome address_check(struct driver *d, bool thorough)
 {
-    (void)thorough;
-    return keep(d);
+    enum driver_outcome outcome = keep(d);
+
+    if (outcome != DRIVER_DONE || !detects_conflicts(d))
+        return outcome;
+    if (probes_left > 0 && --probes_left == 0) {
+        driver_drop_notice(TOPIC_CONFLICT);
+        restart_announcements(); /* Neighbours may have learned the other machine's address. */
+        driver_wake_in(0);
+    }
+    if (thorough || probes_left > 0)
+        neighbours_ask(&neighbours);
+    return DRIVER_DONE;
+}
+
+static enum driver_outcome address_could_start(struct driver *d)
+{
+    struct interface interface;
+    enum driver_outcome outcome;
+
+    if (driver_may_be_provided(d, NULL))
+        return DRIVER_DONE;
+    if ((outcome = place_choose(d, &hold)) != DRIVER_DONE)
+        return outcome;
+    if_indextoname(hold.address.interface, interface_name);
+    return check_interface(DRIVER_NOT_HERE, &interface);
 }
 
 static enum driver_outcome address_offline(struct driver *d)
@@ -250,6 +405,7 @@ int main(int argc, char **argv)
         .offline = address_offline,
         .check = address_check,
         .wake = keep,
+        .could_start = address_could_start,
     };
 
     return driver_main(argc, argv, &ops);

@@ -1,6 +1,7 @@
 #include "resources/types/address/given.h"
 
 #include <arpa/inet.h>
+#include <net/if.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -42,6 +43,8 @@ const char *given_address_read(const struct type *t, const struct value *propert
     const char *alone = arena_strndup(a, text, (size_t)(slash - text));
     struct given_address given = {.family = strchr(alone, ':') != NULL ? AF_INET6 : AF_INET};
 
+    if (strchr(text, '%') != NULL)
+        return arena_printf(a, "Address %s has a zone: name the link in Interface instead", text);
     if (inet_pton(given.family, alone, given.bytes) != 1 || !is_unicast(&given) ||
         (*slash != '\0' && (given.prefix_len = read_prefix_len(slash + 1, &given)) == 0))
         return arena_printf(a,
@@ -74,6 +77,14 @@ const char *given_address_edge(const char *text, const uint8_t bytes[4], uint8_t
                         "%s is the first or last address of its subnet, which no machine can "
                         "have: choose another one",
                         text);
+}
+
+const char *given_interface_fault(const char *text, struct arena *a)
+{
+    (void)a;
+    if (strlen(text) < IF_NAMESIZE && strpbrk(text, "/ \t\r\n") == NULL)
+        return NULL;
+    return "give the name of one interface, with at most 15 characters, such as eth0";
 }
 
 const char *given_address_fault(const struct type *t, const struct value *properties,

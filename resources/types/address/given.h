@@ -18,6 +18,8 @@ const char *given_address_read(const struct type *t, const struct value *propert
  * broadcast address. */
 const char *given_address_edge(const char *text, const uint8_t bytes[4], uint8_t prefix_len,
                                struct arena *a);
+/* For `fault` of Interface. */
+const char *given_interface_fault(const char *text, struct arena *a);
 /* For `fault` of the type. */
 const char *given_address_fault(const struct type *t, const struct value *properties,
                                 struct arena *a);

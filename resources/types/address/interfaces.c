@@ -12,6 +12,7 @@
 #include "resources/types/address/lifetime.h"
 
 enum { DUMP_TRIES = 100 };
+enum { ROUTE_METRIC = 4096 }; /* Behind the routes of the kernel and of network managers. */
 
 /* ------------------------------------------------------------------- reading */
 
@@ -46,6 +47,7 @@ static void take_address(const struct nlmsghdr *m, void *data)
     size_t len = fixed->ifa_family == AF_INET ? 4 : 16;
     const struct ifa_cacheinfo *times =
         netlink_find(m, sizeof *fixed, IFA_CACHEINFO, sizeof *times);
+    const uint32_t *flags = netlink_find(m, sizeof *fixed, IFA_FLAGS, sizeof *flags);
     /* Where both are there, IFA_ADDRESS is the peer of a point-to-point link. */
     const uint8_t *bytes = netlink_find(m, sizeof *fixed, IFA_LOCAL, len);
 
@@ -59,6 +61,7 @@ static void take_address(const struct nlmsghdr *m, void *data)
         .lasting = times->ifa_valid > LIFETIME_S_MAX,
         .secondary = fixed->ifa_family == AF_INET && (fixed->ifa_flags & IFA_F_SECONDARY) != 0,
         .tentative = (fixed->ifa_flags & IFA_F_TENTATIVE) != 0,
+        .with_route = flags == NULL || (*flags & IFA_F_NOPREFIXROUTE) == 0,
         .made_cs = times->cstamp,
     };
     memcpy(one.bytes, bytes, len);
@@ -109,6 +112,25 @@ int interface_put_address(const struct hold *hold, uint32_t lifetime_s, bool wit
     return netlink_ask(&request, NULL, NULL);
 }
 
+int interface_put_route(const struct hold *hold, uint32_t lifetime_s)
+{
+    const struct rtmsg fixed = {.rtm_family = AF_INET6,
+                                .rtm_dst_len = hold->address.prefix_len,
+                                .rtm_table = RT_TABLE_MAIN,
+                                .rtm_protocol = RTPROT_KERNEL,
+                                .rtm_type = RTN_UNICAST};
+    const uint32_t metric = ROUTE_METRIC;
+    struct netlink_request request;
+
+    netlink_init(&request, RTM_NEWROUTE, NLM_F_CREATE, &fixed, sizeof fixed);
+    netlink_add(&request, RTA_DST, hold->address.bytes, sizeof hold->address.bytes);
+    netlink_add(&request, RTA_OIF, &hold->address.interface, sizeof hold->address.interface);
+    netlink_add(&request, RTA_PRIORITY, &metric, sizeof metric);
+    netlink_add(&request, RTA_EXPIRES, &lifetime_s, sizeof lifetime_s);
+    int error = netlink_ask(&request, NULL, NULL);
+    return error == EEXIST ? 0 : error; /* EEXIST: the kernel has renewed the route. */
+}
+
 int interface_promote_secondaries(uint32_t index)
 {
     const struct ifinfomsg fixed = {.ifi_index = (int)index};
@@ -130,10 +152,13 @@ int interface_promote_secondaries(uint32_t index)
 
 int interfaces_watch(uint8_t family)
 {
-    /* Leave RTM_NEWADDR out: each renewal would wake the drivers of all addresses. */
+    /* Leave out new addresses that expire: each renewal would wake the drivers of all addresses. */
     struct sock_filter steps[] = {
         BPF_STMT(BPF_LD | BPF_H | BPF_ABS, offsetof(struct nlmsghdr, nlmsg_type)),
-        BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, htons(RTM_NEWADDR), 0, 1),
+        BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, htons(RTM_NEWADDR), 0, 3),
+        BPF_STMT(BPF_LD | BPF_B | BPF_ABS,
+                 sizeof(struct nlmsghdr) + offsetof(struct ifaddrmsg, ifa_flags)),
+        BPF_JUMP(BPF_JMP | BPF_JSET | BPF_K, IFA_F_PERMANENT, 1, 0),
         BPF_STMT(BPF_RET | BPF_K, 0),
         BPF_STMT(BPF_RET | BPF_K, UINT32_MAX),
     };

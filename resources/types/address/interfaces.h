@@ -22,6 +22,7 @@ struct assigned {
     bool lasting;     /* Has a longer lifetime than any resource gives. */
     bool secondary;   /* IPv4: the interface has an older address with the same subnet. */
     bool tentative;   /* IPv6: it cannot be used yet, or never. */
+    bool with_route;  /* It brings a route to its subnet, unless it is secondary. */
     uint32_t made_cs; /* When it was added, in hundredths of a second since the boot. */
 };
 
@@ -37,13 +38,15 @@ int interfaces_list_addresses(uint8_t family, struct arena *a, struct assigned_l
 bool assigned_contains(const struct assigned *own, const uint8_t *bytes);
 
 /* Add the address of `hold`, or renew it. It is usable at once. Without `with_route` the kernel
- * adds no route to its subnet. */
+ * adds no route to its subnet. A renewal does not change that for IPv4. */
 int interface_put_address(const struct hold *hold, uint32_t lifetime_s, bool with_route);
+/* Add or renew a route to the subnet of the IPv6 address of `hold`, apart from the node's own. */
+int interface_put_route(const struct hold *hold, uint32_t lifetime_s);
 /* Have the kernel keep the other IPv4 addresses of a subnet when the first one is removed. */
 int interface_promote_secondaries(uint32_t index);
 
-/* Get a descriptor that is readable when an interface has changed or an address of `family` was
- * removed; -1 with errno. interfaces_drain() makes it wait again. */
+/* Get a descriptor that is readable when an interface has changed, an address of `family` was
+ * removed, or a permanent one was added; -1 with errno. interfaces_drain() makes it wait again. */
 int interfaces_watch(uint8_t family);
 void interfaces_drain(int fd);
 

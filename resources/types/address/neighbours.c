@@ -141,6 +141,11 @@ static bool send_discovery(const struct neighbours *n, uint8_t type)
     return sendto(n->fd, &p, len, 0, (const struct sockaddr *)&to, sizeof to) > 0;
 }
 
+bool neighbours_ask(const struct neighbours *n)
+{
+    return is_v4(n) ? send_arp(n, ARPOP_REQUEST, true) : send_discovery(n, ND_NEIGHBOR_SOLICIT);
+}
+
 void neighbours_announce(const struct neighbours *n)
 {
     if (is_v4(n)) { /* Some devices learn only from requests, others only from replies. */
@@ -175,16 +180,24 @@ static bool claims_address(const struct neighbours *n, const union packet *p, si
 {
     const uint8_t *address = n->hold->address.bytes;
 
-    if (is_v4(n))
-        return len >= sizeof p->arp && memcmp(p->arp.arp_spa, address, 4) == 0;
+    if (is_v4(n)) /* A switch may answer on behalf of this machine. */
+        return len >= sizeof p->arp && memcmp(p->arp.arp_spa, address, 4) == 0 &&
+               memcmp(p->arp.arp_sha, n->mac, ETH_ALEN) != 0;
     return len >= offsetof(struct discovery, option) && p->discovery.ip.ip6_nxt == IPPROTO_ICMPV6 &&
            p->discovery.ip.ip6_hlim == HOPS_ON_LINK &&
            p->discovery.message.nd_na_type == ND_NEIGHBOR_ADVERT &&
            memcmp(&p->discovery.message.nd_na_target, address, 16) == 0;
 }
 
-/* Read what has come; return whether another machine has claimed the address in it. */
-static bool hear_claim(const struct neighbours *n, uint8_t ret_mac[ETH_ALEN])
+static void discard_received(const struct neighbours *n)
+{
+    char unread;
+
+    while (recv(n->fd, &unread, sizeof unread, 0) >= 0)
+        continue;
+}
+
+bool neighbours_hear_claim(const struct neighbours *n, uint8_t ret_mac[ETH_ALEN])
 {
     struct sockaddr_ll from = {0};
     socklen_t from_len = sizeof from;
@@ -196,6 +209,7 @@ static bool hear_claim(const struct neighbours *n, uint8_t ret_mac[ETH_ALEN])
         if (from.sll_pkttype != PACKET_OTHERHOST && claims_address(n, &p, (size_t)len) &&
             !is_of_this_machine(from.sll_addr)) {
             memcpy(ret_mac, from.sll_addr, ETH_ALEN);
+            discard_received(n);
             return true;
         }
     }
@@ -205,19 +219,23 @@ static bool hear_claim(const struct neighbours *n, uint8_t ret_mac[ETH_ALEN])
 int neighbours_probe(const struct neighbours *n, uint32_t ms, uint8_t ret_mac[ETH_ALEN])
 {
     struct pollfd answer = {.fd = n->fd, .events = POLLIN};
-    char unread;
 
-    while (recv(n->fd, &unread, sizeof unread, 0) >= 0) /* Answers to earlier probes. */
-        continue;
+    discard_received(n); /* Answers to earlier probes. */
     for (unsigned i = 0; i < PROBES; i++) {
-        if (!(is_v4(n) ? send_arp(n, ARPOP_REQUEST, true) : send_discovery(n, ND_NEIGHBOR_SOLICIT)))
+        if (!neighbours_ask(n))
             return errno;
         uint64_t now_ms = clock_boot_ms(), end_ms = now_ms + (ms + PROBES - 1) / PROBES;
         for (; now_ms < end_ms; now_ms = clock_boot_ms()) {
             poll(&answer, 1, (int)(end_ms - now_ms));
-            if (hear_claim(n, ret_mac))
+            if (neighbours_hear_claim(n, ret_mac))
                 return EADDRINUSE;
         }
     }
     return 0;
+}
+
+const char *neighbours_format(const uint8_t mac[ETH_ALEN], struct arena *a)
+{
+    return arena_printf(a, "%02x:%02x:%02x:%02x:%02x:%02x", mac[0], mac[1], mac[2], mac[3], mac[4],
+                        mac[5]);
 }

@@ -30,9 +30,21 @@ static enum driver_outcome read_address(struct driver *d, struct hold *hold)
 
 /* ------------------------------------------------- the machine's addresses */
 
+bool place_is_link_local(const struct hold *hold)
+{
+    const uint8_t *bytes = hold->address.bytes;
+
+    if (hold->address.family == AF_INET)
+        return bytes[0] == 169 && bytes[1] == 254;
+    return bytes[0] == 0xfe && (bytes[1] & 0xc0) == 0x80;
+}
+
 static bool is_same(const struct assigned *one, const struct hold *hold)
 {
-    return memcmp(one->bytes, hold->address.bytes, sizeof one->bytes) == 0;
+    bool on_other_link = hold->address.interface != 0 && one->interface != hold->address.interface;
+
+    return memcmp(one->bytes, hold->address.bytes, sizeof one->bytes) == 0 &&
+           !(on_other_link && place_is_link_local(hold));
 }
 
 /* Return whether `one` is another, lasting address whose subnet contains the held one, on the held
@@ -52,7 +64,7 @@ const struct assigned *place_find(const struct assigned_list *list, const struct
     return NULL;
 }
 
-bool place_has_route(const struct assigned_list *list, const struct hold *hold)
+static bool node_has_route(const struct assigned_list *list, const struct hold *hold)
 {
     for (size_t i = 0; i < list->count; i++)
         if (surrounds(&list->all[i], hold) && list->all[i].prefix_len <= hold->address.prefix_len)
@@ -60,12 +72,40 @@ bool place_has_route(const struct assigned_list *list, const struct hold *hold)
     return false;
 }
 
-bool place_has_primary(const struct assigned_list *list, const struct hold *hold)
+static bool node_has_same_subnet(const struct assigned_list *list, const struct hold *hold)
 {
     for (size_t i = 0; i < list->count; i++)
-        if (surrounds(&list->all[i], hold) && !list->all[i].secondary &&
-            list->all[i].prefix_len == hold->address.prefix_len)
+        if (surrounds(&list->all[i], hold) && list->all[i].prefix_len == hold->address.prefix_len)
             return true;
+    return false;
+}
+
+bool place_wants_route(const struct assigned_list *list, const struct hold *hold)
+{
+    return !node_has_route(list, hold) ||
+           (hold->address.family == AF_INET && node_has_same_subnet(list, hold));
+}
+
+bool place_is_outdated(const struct assigned_list *list, const struct hold *hold)
+{
+    const struct assigned *found = place_find(list, hold);
+
+    if (hold->address.family != AF_INET || hold->address.prefix_len == 32 || found == NULL ||
+        found->secondary)
+        return false;
+    for (size_t i = 0; i < list->count; i++)
+        if (surrounds(&list->all[i], hold) && list->all[i].secondary &&
+            list->all[i].prefix_len == found->prefix_len)
+            return true;
+    return found->with_route != place_wants_route(list, hold);
+}
+
+bool place_is_ambiguous(const struct assigned_list *list, const struct hold *hold)
+{
+    for (size_t i = 0; i < list->count; i++)
+        if (list->all[i].interface != hold->address.interface &&
+            assigned_contains(&list->all[i], hold->address.bytes))
+            return place_is_link_local(hold);
     return false;
 }
 

@@ -11,11 +11,17 @@ enum driver_outcome place_choose(struct driver *d, struct hold *ret);
 
 /* Find the held address, on its interface and with its prefix length; NULL if it is not there. */
 const struct assigned *place_find(const struct assigned_list *list, const struct hold *hold);
-/* Return whether a lasting address of the interface brings a route to all of the held address's
- * subnet. The held address then gets none: a route of its own would make it the source of the
- * node's connections, which would break when it moves. */
-bool place_has_route(const struct assigned_list *list, const struct hold *hold);
-/* Return whether the held IPv4 address is, or will be, a secondary of a lasting address. */
-bool place_has_primary(const struct assigned_list *list, const struct hold *hold);
+/* Return whether the held address is to bring a route to its subnet. It brings none beside a route
+ * of the node: it would become the source of the node's connections, which break when it moves. The
+ * route of an IPv4 secondary appears only when the node's address is removed. */
+bool place_wants_route(const struct assigned_list *list, const struct hold *hold);
+/* Return whether the held IPv4 address must be removed and added again: it is the primary of one of
+ * the node's addresses, or its route is not as place_wants_route() says. */
+bool place_is_outdated(const struct assigned_list *list, const struct hold *hold);
+
+/* Return whether the held address is link-local, and so unique only on its link. */
+bool place_is_link_local(const struct hold *hold);
+/* Return whether the held address is link-local, and would fit another interface as well. */
+bool place_is_ambiguous(const struct assigned_list *list, const struct hold *hold);
 
 #endif

@@ -8,7 +8,7 @@ static const struct type_property properties[] = {
          .required = true),
     TEXT("SubnetMask", "",
          "255.255.255.0 or 24, if Address has no prefix length; empty: that of the node's subnet"),
-    TEXT("Interface", "", "network interface; empty: the one whose subnet contains the address"),
+    TEXT("Interface", "", "network interface; empty: the one whose subnet contains the address", .fault = given_interface_fault),
     TEXT("Network", "", "name of the cluster's network that must contain the address; empty: any"),
     NUMBER("ProbeTime", 100, 60000,
            "how long no other machine may answer for the address before it is used; 0: no check",
