@@ -39,6 +39,7 @@ struct survey {
     const struct mount_entry *made; /* In `own`; NULL: it is not mounted at its path. */
     struct bytes spaces;            /* Each a struct space. */
     struct bytes covered;           /* Each a struct mount_entry, of all namespaces. */
+    bool shares_superblock; /* A mount that may not stem from `made` has its superblock. */
 };
 
 /* -------------------------------------------------------------------- device */
@@ -110,9 +111,14 @@ static size_t survey_add(struct survey *s, struct mount_table *t)
 {
     size_t count = mount_table_mark(t, s->hold, s->made);
 
-    for (size_t i = 0; i < t->count; i++)
-        if (t->entries[i].role != MOUNT_FOREIGN)
-            bytes_append(&s->covered, &t->entries[i], sizeof t->entries[i]);
+    for (size_t i = 0; i < t->count; i++) {
+        const struct mount_entry *m = &t->entries[i];
+
+        if (m->role != MOUNT_FOREIGN)
+            bytes_append(&s->covered, m, sizeof *m);
+        else if (s->made != NULL && m->device == s->made->device && !m->unshared)
+            s->shares_superblock = true;
+    }
     return count;
 }
 
@@ -382,8 +388,10 @@ bool hold_mount_end(const struct hold *hold)
         ioctl(fd, FITHAW, 0);
         close(fd);
     }
-    /* Users that wait for a dead server may end only when a forced unmount aborts their calls. */
-    bool gone = (users == 0 || is_network) && unmount_all(&s, is_network ? MNT_FORCE : 0);
+    /* Users that wait for a dead server may end only when a forced unmount aborts their calls.
+     * But the kernel aborts the calls of all mounts of the superblock. */
+    bool forces = is_network && !s.shares_superblock;
+    bool gone = (users == 0 || forces) && unmount_all(&s, forces ? MNT_FORCE : 0);
     survey_release(&s);
     return gone;
 }

@@ -20,7 +20,8 @@
 enum {
     /* The file system can be shut down, and recovers from that as from a power cut. */
     HOLD_MOUNT_SHUTS_DOWN = 1,
-    HOLD_MOUNT_NETWORK = 2, /* Calls that wait for its server may be aborted (MNT_FORCE). */
+    /* Calls that wait for its server may be aborted (MNT_FORCE), unless that hits other mounts. */
+    HOLD_MOUNT_NETWORK = 2,
     /* Another medium may get the device's number once it is released, as with a loop device. The
      * hold covers the device only while it has hold->mount.disk_sequence. */
     HOLD_MOUNT_LOOP = 4,

@@ -54,6 +54,7 @@ static bool read_entry(char *line, struct arena *a, struct mount_entry *ret)
     const char *options = next_word(&line, a);
     /* Since Linux 6.15, ext4 goes on saying "rw" after an error has made it read-only. */
     ret->read_only |= says_read_only(options) || strstr(options, ",emergency_ro") != NULL;
+    ret->unshared = strstr(options, ",nosharecache") != NULL;
     return true;
 }
 

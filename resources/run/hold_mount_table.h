@@ -19,6 +19,7 @@ struct mount_entry {
     const char *point;
     const char *type, *source;
     bool read_only;
+    bool unshared; /* NFS with nosharecache: only bind mounts of it have the same superblock. */
     enum mount_role role;
 };
 

@@ -24,7 +24,7 @@ enum driver_outcome directory_prepare(struct driver *d, const char **ret)
     char *given = arena_printf(&d->call, "%s", driver_text(d, "Directory"));
     char *path = arena_alloc(&d->call, PATH_MAX);
 
-    if (given[0] != '/')
+    if (type_path_fault(given, &d->call) != NULL)
         return driver_say(DRIVER_NOWHERE, ERROR_CLUSTER_RESOURCE_CONFIGURATION_ERROR,
                           "Directory %s is no absolute path: give one such as /srv/data", given);
     if (realpath(given, path) == NULL) {

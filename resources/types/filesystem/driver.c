@@ -21,12 +21,15 @@
 #include "resources/driver/claim.h"
 #include "resources/driver/secrets.h"
 #include "resources/run/hold_mount.h"
+#include "resources/types/filesystem/block.h"
 #include "resources/types/filesystem/checks.h"
 #include "resources/types/filesystem/directory.h"
+#include "resources/types/filesystem/duplicates.h"
 #include "resources/types/filesystem/kinds.h"
 #include "resources/types/filesystem/machine.h"
 #include "resources/types/filesystem/mounting.h"
 #include "resources/types/filesystem/release.h"
+#include "resources/types/filesystem/size.h"
 
 enum { CLAIM_WAIT_MS = 1000 }; /* Programs such as udev's claim a device for a moment. */
 
@@ -205,6 +208,18 @@ static enum driver_outcome mount_device(struct driver *d, const struct source *s
     return DRIVER_DONE;
 }
 
+/* Make sure that the unmounted device is the right one, and that this node sees it as it is now. */
+static enum driver_outcome prepare_device(struct driver *d, struct source *s)
+{
+    enum driver_outcome outcome = mounting_refresh(d, s);
+
+    if (outcome == DRIVER_DONE)
+        outcome = source_probe(d, s);
+    if (outcome == DRIVER_DONE)
+        outcome = duplicates_check(d, s);
+    return outcome == DRIVER_DONE ? size_check(d, s) : outcome;
+}
+
 static enum driver_outcome mount_anew(struct driver *d, struct source *s, const char *point)
 {
     enum driver_outcome outcome = describe_hold(s, point);
@@ -215,7 +230,7 @@ static enum driver_outcome mount_anew(struct driver *d, struct source *s, const 
                           "or multipath: end that use, or correct Device",
                           driver_text(d, "Device"));
     if (outcome == DRIVER_DONE && s->device != 0)
-        outcome = source_probe(d, s);
+        outcome = prepare_device(d, s);
     if (outcome == DRIVER_DONE)
         outcome = take_hold(d, s, point);
     if (outcome != DRIVER_DONE)
@@ -321,6 +336,28 @@ static enum driver_outcome filesystem_online(struct driver *d)
     return outcome != DRIVER_DONE && is_used_unheld(d) ? DRIVER_NOWHERE : outcome;
 }
 
+static enum driver_outcome filesystem_could_start(struct driver *d)
+{
+    const char *directory = driver_text(d, "Directory");
+    const char *point = machine_resolve(directory, &d->call);
+    struct mount_table mounts;
+    struct source s;
+
+    if (driver_may_be_provided(d, driver_text(d, "Device")))
+        return DRIVER_DONE;
+    enum driver_outcome outcome = source_locate(d, &s);
+    if (outcome == DRIVER_DONE)
+        outcome = mounting_check_programs(d, &s);
+    if (outcome == DRIVER_DONE && !s.is_image &&
+        mount_table_read(AT_FDCWD, "/proc/self/mountinfo", &d->call, &mounts))
+        outcome = check_others(d, &mounts, &s, point != NULL ? point : directory);
+    if (outcome != DRIVER_DONE || s.device == 0)
+        return outcome;
+    if (*block_logical_volumes(s.device, &d->call) == NULL) /* A start would refresh those. */
+        outcome = size_check(d, &s);
+    return outcome == DRIVER_DONE ? duplicates_check(d, &s) : outcome;
+}
+
 int main(int argc, char **argv)
 {
     static const struct driver_ops ops = {
@@ -329,6 +366,7 @@ int main(int argc, char **argv)
         .offline = filesystem_offline,
         .check = filesystem_check,
         .wake = filesystem_wake,
+        .could_start = filesystem_could_start,
     };
 
     return driver_main(argc, argv, &ops);

@@ -39,6 +39,12 @@ static inline bool kind_is_network(const char *type, const char *device)
     return strncmp(device, "//", 2) == 0 || (device[0] != '/' && strstr(device, ":/") != NULL);
 }
 
+static inline bool kind_is_nfs(const char *type, const char *device)
+{
+    return type[0] != '\0' ? list_has("nfs,nfs4", type)
+                           : device[0] != '/' && kind_is_network(type, device);
+}
+
 static inline bool options_bind(const char *options)
 {
     return list_has(options, "bind") || list_has(options, "rbind");

@@ -7,26 +7,28 @@
 #include <sys/stat.h>
 
 #include "resources/run/hold_mount_table.h"
+#include "resources/types/filesystem/given.h"
 #include "resources/types/filesystem/kinds.h"
+
+static bool would_hide(const char *path, const char *needed)
+{
+    char real[PATH_MAX];
+
+    return realpath(needed, real) != NULL && path_is_within(real, path);
+}
 
 bool machine_needs(const struct driver *d, const char *path)
 {
-    static const char *const kernels[] = {"/dev", "/proc", "/sys"};
-    const char *const needed[] = {
-        "/bin",          "/boot",          "/etc",         "/lib",          "/lib64",
-        "/sbin",         "/tmp",           "/usr/bin",     "/usr/lib",      "/usr/sbin",
-        "/var/lib",      "/var/log",       "/run/systemd", "/run/holdfast", "/run/holdfast-holds",
-        "/etc/holdfast", "/proc/self/exe", d->dir,
-    };
     char real[PATH_MAX];
 
-    for (size_t i = 0; i < sizeof kernels / sizeof kernels[0]; i++)
-        if (path_is_within(path, kernels[i]))
+    for (const char *const *one = given_kernel_directories; *one != NULL; one++)
+        if (path_is_within(path, *one))
             return true;
-    for (size_t i = 0; i < sizeof needed / sizeof needed[0]; i++)
-        if (realpath(needed[i], real) != NULL && path_is_within(real, path))
+    for (const char *const *one = given_system_directories; *one != NULL; one++)
+        if (would_hide(path, *one))
             return true;
-    return realpath(d->dir, real) != NULL && path_is_within(path, real);
+    return would_hide(path, "/proc/self/exe") || would_hide(path, d->dir) ||
+           (realpath(d->dir, real) != NULL && path_is_within(path, real));
 }
 
 bool machine_is_same_file(const char *one, const char *other)

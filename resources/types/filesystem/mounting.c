@@ -11,6 +11,7 @@
 #include "base/error.h"
 #include "resources/driver/program.h"
 #include "resources/driver/secrets.h"
+#include "resources/types/filesystem/block.h"
 #include "resources/types/filesystem/kinds.h"
 
 enum {
@@ -20,13 +21,72 @@ enum {
 };
 
 /* A daemon's PATH may lack the folders of administrators' programs. */
+static char *search_path(struct driver *d)
+{
+    const char *path = getenv("PATH");
+
+    return arena_printf(&d->call, "%s:/usr/sbin:/sbin", path != NULL ? path : "/usr/bin:/bin");
+}
+
 static const char *const *environment(struct driver *d)
 {
-    const char **all = arena_alloc(&d->call, 2 * sizeof *all), *path = getenv("PATH");
+    const char **all = arena_alloc(&d->call, 3 * sizeof *all);
 
-    all[0] =
-        arena_printf(&d->call, "PATH=%s:/usr/sbin:/sbin", path != NULL ? path : "/usr/bin:/bin");
+    all[0] = arena_printf(&d->call, "PATH=%s", search_path(d));
+    all[1] = "LVM_SUPPRESS_FD_WARNINGS=1";
     return all;
+}
+
+static bool is_installed(struct driver *d, const char *program)
+{
+    for (char *rest = search_path(d); rest != NULL;)
+        if (access(arena_printf(&d->call, "%s/%s", strsep(&rest, ":"), program), X_OK) == 0)
+            return true;
+    return false;
+}
+
+static bool wants_fsck(struct driver *d, const struct source *s)
+{
+    return driver_number(d, "Fsck") != 0 && kind_wants_fsck(s->type) &&
+           !list_has(driver_text(d, "Options"), "ro");
+}
+
+enum driver_outcome mounting_check_programs(struct driver *d, const struct source *s)
+{
+    const char *needed = "mount";
+
+    if (!s->is_bind && wants_fsck(d, s))
+        needed = arena_printf(&d->call, "fsck.%s", s->type);
+    /* The kernel needs no helper if Options has the server's address. */
+    if (!s->is_bind && kind_is_nfs(s->type, s->name) &&
+        strstr(driver_text(d, "Options"), "addr=") == NULL)
+        needed = "mount.nfs";
+    if (is_installed(d, needed))
+        return DRIVER_DONE;
+    return driver_say(DRIVER_NOT_HERE, ERROR_FILE_NOT_FOUND, "this node has no %s: install it", needed);
+}
+
+enum driver_outcome mounting_refresh(struct driver *d, const struct source *s)
+{
+    struct program_result r;
+
+    for (const char **name = block_logical_volumes(s->device, &d->call); *name != NULL; name++) {
+        const char *path = arena_printf(&d->call, "/dev/mapper/%s", *name);
+        const char *argv[] = {"lvm", "lvchange", "--refresh", path, NULL};
+        const struct program lvm = {
+            .argv = argv, .environment = environment(d), .limit_ms = UNLIMITED_MS};
+
+        driver_progress(UNLIMITED_MS, "LVM to refresh %s", path);
+        program_run(&lvm, &r);
+        if (r.error == ENOENT) /* As in a container that was given the volume. */
+            driver_log("%s is not refreshed, because lvm is not installed", path);
+        else if (r.status != 0)
+            return driver_say(DRIVER_NOT_HERE, ERROR_IO_DEVICE,
+                              "this node's mapping of %s may be outdated, and lvchange --refresh "
+                              "%s: see the resource's log; rescan the disks if they were grown",
+                              path, program_describe(&r, &d->call));
+    }
+    return DRIVER_DONE;
 }
 
 /* Pass on what `e2fsck -C` writes, a line "PASS DONE ALL DEVICE" for each step. Runs in a thread,
@@ -82,8 +142,7 @@ enum driver_outcome mounting_fsck(struct driver *d, const struct source *s)
 {
     struct program_result r;
 
-    if (driver_number(d, "Fsck") == 0 || !kind_wants_fsck(s->type) ||
-        list_has(driver_text(d, "Options"), "ro"))
+    if (!wants_fsck(d, s))
         return DRIVER_DONE;
     run_fsck(d, s, &r);
     if (r.status >= 0 && (r.status & ~FSCK_REPAIRED) == 0)
@@ -118,7 +177,7 @@ static char *options_with_secrets(struct driver *d)
 }
 
 /* Leave out the option "loop": an image is attached already. */
-static const char *options_for(struct driver *d)
+static const char *options_without_loop(struct driver *d)
 {
     char *rest = options_with_secrets(d);
     const char *options = "defaults", *option;
@@ -131,9 +190,19 @@ static const char *options_for(struct driver *d)
     return options;
 }
 
+/* NFS gets a superblock of its own, so that a forced unmount aborts no calls of other mounts. */
+static const char *options_for(struct driver *d, const struct source *s)
+{
+    const char *options = options_without_loop(d);
+
+    if (s->is_bind || !kind_is_nfs(s->type, s->name) || strstr(options, "sharecache") != NULL)
+        return options;
+    return arena_printf(&d->call, "%s,nosharecache", options);
+}
+
 enum driver_outcome mounting_mount(struct driver *d, const struct source *s, const char *point)
 {
-    const char *argv[] = {"mount",    "-o",  options_for(d), "--source", s->name,
+    const char *argv[] = {"mount",    "-o",  options_for(d, s), "--source", s->name,
                           "--target", point, NULL,           s->type,    NULL};
     const struct program mount = {
         .argv = argv, .environment = environment(d), .limit_ms = UNLIMITED_MS};

@@ -15,6 +15,7 @@
 #include <unistd.h>
 
 #include "base/error.h"
+#include "resources/types/filesystem/given.h"
 #include "resources/types/filesystem/kinds.h"
 #include "resources/types/filesystem/machine.h"
 
@@ -88,49 +89,46 @@ static enum driver_outcome use_image(struct driver *d, const struct mount_table 
                                      struct source *s)
 {
     const char *node = find_loop(s->name, mounts, &d->call);
+    struct stat loop;
     int error = 0;
 
-    s->is_image = true;
     if (node != NULL)
         s->name = node;
     else
         error = attach_loop(s, list_has(driver_text(d, "Options"), "ro"), &d->call);
-    if (error == 0)
+    if (error == 0 && stat(s->name, &loop) == 0) {
+        s->device = loop.st_rdev;
         return DRIVER_DONE;
+    }
+    error = error != 0 ? error : errno;
     return driver_fail(error_from_errno(error), "cannot attach %s to a loop device: %s", s->name,
                        strerror(error));
 }
 
 /* ------------------------------------------------------------------- sources */
 
-enum driver_outcome source_find(struct driver *d, const struct mount_table *mounts,
-                                struct source *ret)
+enum driver_outcome source_locate(struct driver *d, struct source *ret)
 {
     const char *device = driver_text(d, "Device");
-    enum driver_outcome outcome;
+    const char *fault = given_device_fault(d->type, d->properties, &d->call);
     struct stat s;
 
     *ret = (struct source){.name = device,
                            .type = driver_text(d, "Type"),
                            .is_bind = options_bind(driver_text(d, "Options")),
                            .loop = -1};
-    if (kind_is_network(ret->type, device) ||
-        (device[0] != '/' && !device_is_tag(device) && ret->type[0] != '\0' &&
-         !kind_shuts_down(ret->type) && !kind_wants_fsck(ret->type) && !ret->is_bind))
-        return DRIVER_DONE; /* Only the file system knows what the name means. */
-    if (device[0] != '/' && !device_is_tag(device))
-        return driver_say(DRIVER_NOWHERE, ERROR_CLUSTER_RESOURCE_CONFIGURATION_ERROR,
-                          "Device %s is no absolute path, LABEL=..., UUID=... or HOST:/PATH: "
-                          "correct it, or give the Type that knows this name",
-                          device);
+    if (fault != NULL)
+        return driver_say(DRIVER_NOWHERE, ERROR_CLUSTER_RESOURCE_CONFIGURATION_ERROR, "%s", fault);
+    if (given_device_is_opaque(device, ret->type, driver_text(d, "Options")))
+        return DRIVER_DONE;
     if ((ret->name = machine_resolve(device, &d->call)) == NULL || stat(ret->name, &s) != 0)
         return driver_say(DRIVER_NOT_HERE, ERROR_FILE_NOT_FOUND,
                           "this node has no %s: connect the disk to it, or correct Device", device);
     if (ret->is_bind)
         return DRIVER_DONE;
-    if (S_ISREG(s.st_mode) && (outcome = use_image(d, mounts, ret)) != DRIVER_DONE)
-        return outcome;
-    if (stat(ret->name, &s) == 0 && S_ISBLK(s.st_mode))
+    if (S_ISREG(s.st_mode))
+        ret->is_image = true;
+    else if (S_ISBLK(s.st_mode))
         ret->device = s.st_rdev;
     else if (strncmp(ret->type, "fuse", 4) != 0)
         return driver_say(DRIVER_NOT_HERE, ERROR_CLUSTER_RESOURCE_CONFIGURATION_ERROR,
@@ -138,6 +136,14 @@ enum driver_outcome source_find(struct driver *d, const struct mount_table *moun
                           "Options=bind for a folder",
                           device);
     return DRIVER_DONE;
+}
+
+enum driver_outcome source_find(struct driver *d, const struct mount_table *mounts,
+                                struct source *ret)
+{
+    enum driver_outcome outcome = source_locate(d, ret);
+
+    return outcome == DRIVER_DONE && ret->is_image ? use_image(d, mounts, ret) : outcome;
 }
 
 const char *source_node(struct driver *d, const struct mount_table *mounts)

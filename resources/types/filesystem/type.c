@@ -1,5 +1,6 @@
 /* Describes the type "File System". */
 #include "resources/types/describe.h"
+#include "resources/types/filesystem/given.h"
 #include "resources/types/filesystem/kinds.h"
 
 enum {
@@ -12,9 +13,9 @@ static const struct type_property properties[] = {
     TEXT("Device", "",
          "block device, LABEL=..., UUID=..., image file, or a source such as HOST:/PATH",
          .required = true),
-    TEXT("Directory", "", "where it is mounted; made if it is missing", .required = true),
+    TEXT("Directory", "", "where it is mounted; made if it is missing", .required = true, .fault = given_directory_fault),
     TEXT("Type", "", "such as ext4, xfs or nfs; empty: found out, with a long TerminateBudget"),
-    TEXT("Options", "", "options for mount, separated by commas"),
+    TEXT("Options", "", "options for mount, separated by commas", .fault = given_mount_options_fault),
     SECRETS("files that Options names as {secrets}/NAME, each NAME=VALUE or NAME=file:/PATH"),
     SWITCH("Fsck", 1, "run fsck -p before mounting, for the types that need it"),
     SWITCH("WriteCheck", 1, "the thorough check writes a file and reads it back"),
@@ -48,6 +49,7 @@ const struct type filesystem_type = {
     .is_alive_ms = 60000,
     .properties = properties,
     .property_count = COUNT(properties),
+    .fault = given_device_fault,
     .driver = "filesystem",
     .ending_ms = UNMOUNT_MS,
     .ending_ms_for = ending_ms_for,

@@ -1,0 +1,57 @@
+#include "resources/types/filesystem/block.h"
+
+#include <glob.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/sysmacros.h>
+
+enum { STACKED_MAX = 256 };
+
+const char *block_directory(dev_t device, struct arena *a)
+{
+    return arena_printf(a, "/sys/dev/block/%u:%u", major(device), minor(device));
+}
+
+const char *block_attribute(const char *directory, const char *name, struct arena *a)
+{
+    FILE *file = fopen(arena_printf(a, "%s/%s", directory, name), "re");
+    char line[512];
+
+    if (file == NULL)
+        return "";
+    bool has_line = fgets(line, sizeof line, file) != NULL;
+    fclose(file);
+    return has_line ? arena_strndup(a, line, strcspn(line, "\n")) : "";
+}
+
+const char **block_list(const char *directory, const char *name, struct arena *a)
+{
+    glob_t found = {0};
+
+    glob(arena_printf(a, "%s/%s/*", directory, name), 0, NULL, &found);
+    const char **paths = arena_alloc(a, (found.gl_pathc + 1) * sizeof *paths);
+    for (size_t i = 0; i < found.gl_pathc; i++)
+        paths[i] = arena_printf(a, "%s", found.gl_pathv[i]);
+    globfree(&found);
+    return paths;
+}
+
+const char **block_logical_volumes(dev_t device, struct arena *a)
+{
+    const char *stacked[STACKED_MAX] = {block_directory(device, a)};
+    const char **names = arena_alloc(a, (STACKED_MAX + 1) * sizeof *names), **next = names;
+
+    for (size_t i = 0, count = 1; i < count; i++) {
+        if (strncmp(block_attribute(stacked[i], "dm/uuid", a), "LVM-", 4) == 0) {
+            *next++ = block_attribute(stacked[i], "dm/name", a);
+            continue;
+        }
+        /* Below other drivers, such as DRBD, a volume belongs to this node alone. */
+        if (block_attribute(stacked[i], "dm/name", a)[0] == '\0')
+            continue;
+        for (const char **below = block_list(stacked[i], "slaves", a);
+             *below != NULL && count < STACKED_MAX; below++)
+            stacked[count++] = *below;
+    }
+    return names;
+}

@@ -1,0 +1,64 @@
+#include "resources/types/filesystem/given.h"
+
+#include "resources/types/filesystem/kinds.h"
+
+const char *const given_system_directories[] = {
+    "/bin", "/boot", "/etc", "/lib", "/lib64", "/sbin", "/tmp", "/usr/bin", "/usr/lib", "/usr/sbin",
+    "/var/lib", "/var/log", "/run/systemd", "/run/holdfast", "/run/holdfast-holds", "/etc/holdfast", NULL,
+};
+const char *const given_kernel_directories[] = {"/dev", "/proc", "/sys", NULL};
+
+static bool contains(const char *directory, const char *path)
+{
+    size_t len = strlen(directory);
+
+    while (len > 0 && directory[len - 1] == '/')
+        len--;
+    return strncmp(path, directory, len) == 0 && (path[len] == '\0' || path[len] == '/');
+}
+
+const char *given_directory_fault(const char *text, struct arena *a)
+{
+    bool needed = false;
+
+    for (const char *const *one = given_system_directories; *one != NULL; one++)
+        needed |= contains(text, *one);
+    for (const char *const *one = given_kernel_directories; *one != NULL; one++)
+        needed |= contains(*one, text);
+    return needed ? "the machine needs what is in this directory; give one such as /srv/data"
+                  : type_path_fault(text, a);
+}
+
+const char *given_mount_options_fault(const char *text, struct arena *a)
+{
+    (void)a;
+    /* Only the value of an option may contain a space. */
+    if (text[strcspn(text, "= ")] == ' ' || (strchr(text, '"') == NULL && strstr(text, ", ") != NULL))
+        return "separate the options by commas without spaces, as in noatime,nodev";
+    return NULL;
+}
+
+bool given_device_is_opaque(const char *device, const char *type, const char *options)
+{
+    return kind_is_network(type, device) ||
+           (device[0] != '/' && !device_is_tag(device) && type[0] != '\0' &&
+            !kind_shuts_down(type) && !kind_wants_fsck(type) && !options_bind(options));
+}
+
+const char *given_device_fault(const struct type *t, const struct value *properties,
+                               struct arena *a)
+{
+    const char *device = type_get_text(t, properties, "Device", a);
+    const char *type = type_get_text(t, properties, "Type", a);
+    const char *options = type_get_text(t, properties, "Options", a);
+
+    if (kind_is_nfs(type, device) && !options_bind(options) && strchr(device, ':') == NULL)
+        return arena_printf(a, "Device %s is no export of an NFS server: give HOST:/PATH", device);
+    if (given_device_is_opaque(device, type, options) || device[0] == '/' ||
+        (device_is_tag(device) && device[strcspn(device, "=") + 1] != '\0'))
+        return NULL;
+    return arena_printf(a,
+                        "Device %s is no absolute path, LABEL=..., UUID=... or HOST:/PATH: "
+                        "correct it, or give the Type that knows this name",
+                        device);
+}

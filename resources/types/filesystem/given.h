@@ -1,0 +1,19 @@
+/* Checks the properties of a "File System", as far as that needs no machine. Pure. */
+#ifndef HOLDFAST_RESOURCES_FILESYSTEM_GIVEN_H
+#define HOLDFAST_RESOURCES_FILESYSTEM_GIVEN_H
+
+#include "resources/types/types.h"
+
+/* Directories that no mount may hide, and those below which none may lie. NULL follows the last. */
+extern const char *const given_system_directories[], *const given_kernel_directories[];
+
+/* Return whether only the file system knows what `device` means, as with a server's export. */
+bool given_device_is_opaque(const char *device, const char *type, const char *options);
+
+/* For `fault` of Directory, of Options and of the type. */
+const char *given_directory_fault(const char *text, struct arena *a);
+const char *given_mount_options_fault(const char *text, struct arena *a);
+const char *given_device_fault(const struct type *t, const struct value *properties,
+                               struct arena *a);
+
+#endif

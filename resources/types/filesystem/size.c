@@ -1,0 +1,71 @@
+#include "resources/types/filesystem/size.h"
+
+#include <endian.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <unistd.h>
+
+#include "base/error.h"
+
+/* Offsets from the start of the device. libblkid reports these sizes only since version 2.39. */
+enum {
+    XFS_BLOCK_BYTES = 4,
+    XFS_BLOCKS_HIGH = 8,
+    XFS_BLOCKS_LOW = 12,
+    EXT_BLOCKS_LOW = 0x404,
+    EXT_BLOCK_SHIFT = 0x418,
+    EXT_MAGIC = 0x438,
+    EXT_FEATURES = 0x460,
+    EXT_BLOCKS_HIGH = 0x550,
+    HEAD_BYTES = 2048,
+};
+enum { EXT_FEATURE_64BIT = 0x80, EXT_BLOCK_SHIFT_MAX = 6 };
+
+static uint64_t little_endian(const uint8_t *at)
+{
+    uint32_t word;
+
+    memcpy(&word, at, sizeof word);
+    return le32toh(word);
+}
+
+static uint64_t big_endian(const uint8_t *at)
+{
+    return __builtin_bswap32((uint32_t)little_endian(at));
+}
+
+/* Get the size that the superblock in `head` states; 0 if it is of another kind. */
+static uint64_t stated_bytes(const uint8_t *head, const char *type)
+{
+    uint64_t shift = little_endian(head + EXT_BLOCK_SHIFT);
+    uint64_t blocks = little_endian(head + EXT_BLOCKS_LOW);
+
+    if (strcmp(type, "xfs") == 0 && memcmp(head, "XFSB", 4) == 0)
+        return (big_endian(head + XFS_BLOCKS_HIGH) << 32 | big_endian(head + XFS_BLOCKS_LOW)) *
+               big_endian(head + XFS_BLOCK_BYTES);
+    if (strncmp(type, "ext", 3) != 0 || memcmp(head + EXT_MAGIC, "\x53\xef", 2) != 0 ||
+        shift > EXT_BLOCK_SHIFT_MAX)
+        return 0;
+    if ((little_endian(head + EXT_FEATURES) & EXT_FEATURE_64BIT) != 0)
+        blocks |= little_endian(head + EXT_BLOCKS_HIGH) << 32;
+    return blocks * 1024 << shift;
+}
+
+enum driver_outcome size_check(struct driver *d, const struct source *s)
+{
+    int fd = open(s->name, O_RDONLY | O_CLOEXEC);
+    uint8_t head[HEAD_BYTES];
+
+    if (fd < 0)
+        return DRIVER_DONE; /* The mount reports that. */
+    uint64_t needed = read(fd, head, sizeof head) == HEAD_BYTES ? stated_bytes(head, s->type) : 0;
+    uint64_t present = (uint64_t)lseek(fd, 0, SEEK_END);
+    close(fd);
+    if (needed <= present)
+        return DRIVER_DONE;
+    return driver_say(DRIVER_NOT_HERE, ERROR_IO_DEVICE,
+                      "the file system on %s has %" PRIu64 " KiB, but this node sees only %" PRIu64
+                      " KiB of the device: if it was grown on another node, rescan the disk and "
+                      "its partitions here, and do not run fsck",
+                      driver_text(d, "Device"), needed / 1024, present / 1024);
+}
