@@ -82,9 +82,29 @@ static enum driver_outcome container_online(struct driver *d)
     return outcome;
 }
 
+/* Hold the container's new process, if an administrator has restarted it in maintenance. */
+static enum driver_outcome follow_restart(struct driver *d)
+{
+    struct hold former;
+    bool ended = true;
+
+    if (!holds_find(d->holds, HOLD_PROCESS, &former) || !state_ends_within(d, 0) || !custody_recall(d, &facts))
+        return DRIVER_DONE;
+    struct engine_answer a = engine_ask_about(d, "GET", facts.id, "/json", ENGINE_GLANCE_MS);
+    if (!json_is_true(member_of(a.body, "State", "Running")) ||
+        (pid_t)json_number_value(member_of(a.body, "State", "Pid")) == former.process.pid)
+        return DRIVER_DONE;
+    enum driver_outcome outcome = custody_take(d, a.body, &ended);
+    if (outcome == DRIVER_DONE && !ended)
+        holds_drop_one(d->holds, &former);
+    return outcome;
+}
+
 static enum driver_outcome container_find(struct driver *d)
 {
-    return watch(d, clock_wall_ms());
+    enum driver_outcome outcome = follow_restart(d);
+
+    return outcome == DRIVER_DONE ? watch(d, clock_wall_ms()) : outcome;
 }
 
 static enum driver_outcome container_wake(struct driver *d)
@@ -182,6 +202,7 @@ int main(int argc, char **argv)
         .check = container_check,
         .wake = container_wake,
         .clean_up = container_clean_up,
+        .could_start = start_is_possible,
     };
 
     return driver_main(argc, argv, &ops);

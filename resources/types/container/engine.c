@@ -6,9 +6,16 @@
 #include <sys/un.h>
 #include <unistd.h>
 
+#include "base/clock.h"
 #include "base/error.h"
 
-enum { ANSWER_BYTES_MAX = 16 << 20 };
+enum { ANSWER_BYTES_MAX = 16 << 20, PREFIX_BYTES = 24 };
+
+/* The prefixes of paths, such as "/v1.41", as the engine has reported them; "" if it has not. */
+static struct versions {
+    bool known;
+    char docker[PREFIX_BYTES], libpod[PREFIX_BYTES];
+} versions;
 
 struct transfer {
     const struct engine_request *request;
@@ -33,11 +40,29 @@ static size_t on_data(char *data, size_t size, size_t count, void *argument)
     return t->arrived.len <= ANSWER_BYTES_MAX ? size * count : 0;
 }
 
+static void read_version(const char *line, const char *header, char prefix[PREFIX_BYTES])
+{
+    char number[16];
+
+    if (strncasecmp(line, header, strlen(header)) == 0 && sscanf(line + strlen(header), " %15[0-9.]", number) == 1)
+        snprintf(prefix, PREFIX_BYTES, "/v%s", number);
+}
+
+static size_t on_header(char *data, size_t size, size_t count, void *arena)
+{
+    const char *line = arena_strndup(arena, data, size * count);
+
+    read_version(line, "API-Version:", versions.docker);
+    read_version(line, "Libpod-API-Version:", versions.libpod);
+    return size * count;
+}
+
 static CURLcode perform(struct driver *d, struct transfer *t)
 {
     const struct engine_request *r = t->request;
     struct curl_slist *headers = curl_slist_append(NULL, "Content-Type: application/json");
     char *body = r->body != NULL ? json_dumps(r->body, JSON_COMPACT) : NULL;
+    const char *prefix = strncmp(r->path, "/libpod/", 8) == 0 ? versions.libpod : versions.docker;
     CURLcode rc;
 
     headers = curl_slist_append(headers, "Expect:");
@@ -45,7 +70,7 @@ static CURLcode perform(struct driver *d, struct transfer *t)
         headers = curl_slist_append(headers, r->header);
     curl_easy_setopt(t->curl, CURLOPT_UNIX_SOCKET_PATH, driver_text(d, "Socket"));
     curl_easy_setopt(t->curl, CURLOPT_PROXY, "");
-    curl_easy_setopt(t->curl, CURLOPT_URL, arena_printf(&d->call, "http://engine%s", r->path));
+    curl_easy_setopt(t->curl, CURLOPT_URL, arena_printf(&d->call, "http://engine%s%s", prefix, r->path));
     curl_easy_setopt(t->curl, CURLOPT_CUSTOMREQUEST, r->method);
     if (strcmp(r->method, "POST") == 0)
         curl_easy_setopt(t->curl, CURLOPT_POSTFIELDS, body != NULL ? body : "");
@@ -55,6 +80,8 @@ static CURLcode perform(struct driver *d, struct transfer *t)
     curl_easy_setopt(t->curl, CURLOPT_NOSIGNAL, 1L);
     curl_easy_setopt(t->curl, CURLOPT_WRITEFUNCTION, on_data);
     curl_easy_setopt(t->curl, CURLOPT_WRITEDATA, t);
+    curl_easy_setopt(t->curl, CURLOPT_HEADERFUNCTION, on_header);
+    curl_easy_setopt(t->curl, CURLOPT_HEADERDATA, &d->call);
     rc = curl_easy_perform(t->curl);
     curl_slist_free_all(headers);
     free(body);
@@ -76,7 +103,7 @@ static const char *reason(struct driver *d, const struct engine_answer *a, CURLc
     return arena_printf(&d->call, "%s", message);
 }
 
-struct engine_answer engine_ask(struct driver *d, const struct engine_request *r)
+static struct engine_answer send_request(struct driver *d, const struct engine_request *r)
 {
     static json_t *last_body;
     struct transfer t = {.request = r, .curl = curl_easy_init()};
@@ -93,6 +120,26 @@ struct engine_answer engine_ask(struct driver *d, const struct engine_request *r
     curl_easy_cleanup(t.curl);
     bytes_release(&t.arrived);
     return a;
+}
+
+struct engine_answer engine_ask(struct driver *d, const struct engine_request *r)
+{
+    const struct engine_request ping = {.method = "GET", .path = "/_ping", .limit_ms = r->limit_ms};
+    uint64_t begin_ms = clock_boot_ms();
+    struct engine_request rest = *r;
+    struct engine_answer a;
+
+    /* An engine that was replaced by another release may refuse the former version. */
+    if (versions.known && (a = send_request(d, r)).status != HTTP_BAD_REQUEST)
+        return a;
+    versions = (struct versions){0};
+    if ((a = send_request(d, &ping)).status == 0)
+        return a;
+    versions.known = a.ok;
+    uint64_t used_ms = clock_boot_ms() - begin_ms;
+    if (r->limit_ms != 0)
+        rest.limit_ms = used_ms < r->limit_ms ? r->limit_ms - (uint32_t)used_ms : 1;
+    return send_request(d, &rest);
 }
 
 struct engine_answer engine_ask_about(struct driver *d, const char *method, const char *container,

@@ -1,6 +1,7 @@
 /* Requests to a container engine: HTTP over its Unix socket, with JSON. Each request has a
- * connection of its own, so an engine may restart between any two. Paths carry no version of the
- * API: old engines refuse new numbers, and new engines old ones. Blocks. */
+ * connection of its own, so an engine may restart between any two. Callers give paths without
+ * a version of the API. The version that the engine reports is put in front: old engines refuse new
+ * numbers, and new engines old ones. Blocks. */
 #ifndef HOLDFAST_RESOURCES_CONTAINER_ENGINE_H
 #define HOLDFAST_RESOURCES_CONTAINER_ENGINE_H
 
@@ -9,7 +10,7 @@
 #include "base/bytes.h"
 #include "resources/driver/driver.h"
 
-enum { HTTP_NOT_FOUND = 404, HTTP_CONFLICT = 409 };
+enum { HTTP_BAD_REQUEST = 400, HTTP_NOT_FOUND = 404, HTTP_CONFLICT = 409 };
 /* Time for a request that the resource can do without. */
 enum { ENGINE_GLANCE_MS = 3000 };
 

@@ -135,3 +135,8 @@ enum driver_outcome image_provide(struct driver *d)
         driver_log("cannot pull %s, so this node's copy is used: %s", image, error);
     return DRIVER_DONE;
 }
+
+enum driver_outcome image_check(struct driver *d)
+{
+    return driver_number(d, "Pull") == PULL_NEVER ? image_provide(d) : DRIVER_DONE;
+}

@@ -1,14 +1,13 @@
 #include "resources/types/container/spec.h"
 
 #include <ctype.h>
-#include <errno.h>
 #include <inttypes.h>
-#include <unistd.h>
 
 #include "base/digest.h"
 #include "base/error.h"
 #include "resources/driver/secrets.h"
 #include "resources/types/container/engine.h"
+#include "resources/types/container/given.h"
 
 #define LABEL_RESOURCE "holdfast.resource"
 #define LABEL_FOLDER "holdfast.folder"
@@ -57,44 +56,10 @@ static void set_text(json_t *object, const char *key, const char *text)
         json_object_set_new(object, key, json_string(text));
 }
 
-/* Read the word at `*at` into `word`, and move on. False if a quote is not closed. */
-static bool read_word(const char **at, struct bytes *word)
+static void add_command(struct driver *d, json_t *spec)
 {
-    const char *c = *at;
-    char quote = '\0';
-
-    for (; *c != '\0' && (quote != '\0' || !isspace((unsigned char)*c)); c++) {
-        if (*c == quote)
-            quote = '\0';
-        else if (quote == '\0' && (*c == '"' || *c == '\''))
-            quote = *c;
-        else if (*c == '\\' && c[1] != '\0' &&
-                 (quote == '\0' || (quote == '"' && strchr("\"\\$`", c[1]) != NULL)))
-            bytes_append(word, ++c, 1);
-        else
-            bytes_append(word, c, 1);
-    }
-    *at = c;
-    return quote == '\0';
-}
-
-static enum driver_outcome add_command(struct driver *d, json_t *spec)
-{
-    struct bytes word = BYTES_INIT;
-    bool closed = true;
-
-    for (const char *at = driver_text(d, "Command"); *at != '\0';) {
-        if (isspace((unsigned char)*at)) {
-            at++;
-            continue;
-        }
-        bytes_clear(&word);
-        closed = read_word(&at, &word);
-        bytes_append(&word, "", 1);
-        json_array_append_new(part(spec, "Cmd", json_array), json_string((char *)word.data));
-    }
-    bytes_release(&word);
-    return closed ? DRIVER_DONE : INVALID("Command has a quote that is not closed");
+    for (const char **word = given_command_words(driver_text(d, "Command"), &d->call); *word != NULL; word++)
+        json_array_append_new(part(spec, "Cmd", json_array), json_string(*word));
 }
 
 static void add_environment(struct driver *d, json_t *spec)
@@ -121,93 +86,32 @@ static void add_credentials(json_t *spec, json_t *host)
                           json_string("CREDENTIALS_DIRECTORY=" CREDENTIALS_TARGET));
 }
 
-static enum driver_outcome add_volume(struct driver *d, json_t *host, const char *volume)
+static void add_ports(struct driver *d, json_t *spec, const char *text)
 {
-    size_t len = strcspn(volume, ":");
-    const char *source = arena_strndup(&d->call, volume, len);
-
-    if (len == 0 || volume[len] != ':' || volume[len + 1] != '/')
-        return INVALID("\"%s\" in Volumes is not SOURCE:TARGET[:OPTIONS] with an absolute TARGET",
-                       volume);
-    /* The engine would make an empty folder, where shared storage may just not be mounted. */
-    if (source[0] == '/' && access(source, F_OK) != 0 && errno == ENOENT)
-        return driver_say(DRIVER_NOT_HERE, ERROR_PATH_NOT_FOUND,
-                          "%s of Volumes does not exist here; make it, or let the resource depend "
-                          "on the file system that has it",
-                          source);
-    json_array_append_new(part(host, "Binds", json_array), json_string(volume));
-    return DRIVER_DONE;
-}
-
-/* Cut `text` at its last `mark`, and return what followed; NULL if it has none. */
-static char *cut_last(char *text, char mark)
-{
-    char *at = strrchr(text, mark);
-
-    if (at != NULL)
-        *at++ = '\0';
-    return at;
-}
-
-static bool is_port(const char *text)
-{
-    char *end;
-    unsigned long port = strtoul(text, &end, 10);
-
-    return isdigit((unsigned char)text[0]) && *end == '\0' && port >= 1 && port <= UINT16_MAX;
-}
-
-static enum driver_outcome add_port(struct driver *d, json_t *spec, const char *port)
-{
-    char *address = arena_printf(&d->call, "%s", port);
-    const char *protocol = cut_last(address, '/'), *inside = cut_last(address, ':');
-    const char *outside = cut_last(address, ':'), *key;
     json_t *bindings = part(json_object_get(spec, "HostConfig"), "PortBindings", json_object);
+    struct given_ports ports = {0};
 
-    if (inside == NULL || !is_port(inside) || !is_port(outside != NULL ? outside : address))
-        return INVALID("\"%s\" in Ports is not [ADDRESS:]OUTSIDE:INSIDE[/udp]", port);
-    if (address[0] == '[')
-        cut_last(++address, ']');
-    key = arena_printf(&d->call, "%s/%s", inside, protocol != NULL ? protocol : "tcp");
-    part(part(spec, "ExposedPorts", json_object), key, json_object);
-    json_array_append_new(part(bindings, key, json_array),
-                          json_pack("{ss ss}", "HostIp", outside != NULL ? address : "", "HostPort",
-                                    outside != NULL ? outside : address));
-    return DRIVER_DONE;
-}
+    given_ports_read(text, &d->call, &ports);
+    for (unsigned i = 0; i < ports.count; i++) {
+        const char *key = arena_printf(&d->call, "%u/%s", ports.inside + i, ports.protocol);
 
-/* The engines read keys without regard to case. So an option in another case could undo what
- * add_safeguards() sets. Returns the first such key of `object`, or NULL. */
-static const char *miswritten_key(json_t *object)
-{
-    static const char *const own[] = {"HostConfig", "Labels", "Mounts", "RestartPolicy",
-                                      "AutoRemove"};
-
-    for (void *i = json_object_iter(object); i != NULL; i = json_object_iter_next(object, i)) {
-        const char *key = json_object_iter_key(i);
-
-        for (size_t k = 0; k < sizeof own / sizeof own[0]; k++)
-            if (strcasecmp(key, own[k]) == 0 && strcmp(key, own[k]) != 0)
-                return own[k];
+        part(part(spec, "ExposedPorts", json_object), key, json_object);
+        json_array_append_new(part(bindings, key, json_array),
+                              json_pack("{ss so}", "HostIp", ports.address, "HostPort",
+                                        json_sprintf("%u", ports.outside + i)));
     }
-    return NULL;
 }
 
-static enum driver_outcome check_options(json_t *options)
+static void add_memory_limit(const struct driver *d, json_t *host)
 {
-    json_t *host = json_object_get(options, "HostConfig");
-    const char *restart = text_of(member_of(host, "RestartPolicy", "Name"));
-    const char *key = miswritten_key(options);
+    json_int_t bytes = (json_int_t)driver_number(d, "MemoryLimit") << 20;
 
-    if (key != NULL || (key = miswritten_key(host)) != NULL)
-        return INVALID("Options has %s in another case; write it exactly so", key);
-    if (restart[0] != '\0' && strcmp(restart, "no") != 0)
-        return INVALID("Options has a RestartPolicy, but only the cluster may start the container; "
-                       "use the resource's RestartAction");
-    if (json_is_true(json_object_get(host, "AutoRemove")))
-        return INVALID("Options has AutoRemove, which would lose the exit status; leave it out, "
-                       "Holdfast removes the container");
-    return DRIVER_DONE;
+    if (bytes == 0)
+        return;
+    json_object_set_new(host, "Memory", json_integer(bytes));
+    /* This limits memory and swap together. The engines' default is twice the memory. */
+    if (json_object_get(host, "MemorySwap") == NULL)
+        json_object_set_new(host, "MemorySwap", json_integer(bytes));
 }
 
 /* Read Options. They are the base to which the other properties are added. */
@@ -220,27 +124,28 @@ static enum driver_outcome read_options(struct driver *d, json_t **ret)
     if (!json_is_object(*ret))
         return INVALID("Options is no JSON object%s%s", *ret == NULL ? ": " : "",
                        *ret == NULL ? error.text : "");
-    return check_options(*ret);
+    /* Check it again with the escapes in its keys resolved. */
+    char *plain = json_dumps(*ret, JSON_COMPACT);
+    const char *fault = given_container_options_fault(plain, &d->call);
+    free(plain);
+    return fault != NULL ? INVALID("property Options: %s", fault) : DRIVER_DONE;
 }
 
-static enum driver_outcome add_properties(struct driver *d, json_t *spec)
+static void add_properties(struct driver *d, json_t *spec)
 {
     json_t *host = part(spec, "HostConfig", json_object);
-    json_int_t memory_bytes = (json_int_t)driver_number(d, "MemoryLimit") << 20;
-    enum driver_outcome outcome = add_command(d, spec);
 
+    add_command(d, spec);
     set_text(spec, "Image", driver_text(d, "Image"));
     set_text(spec, "User", driver_text(d, "User"));
     set_text(host, "NetworkMode", driver_text(d, "Network"));
-    if (memory_bytes != 0)
-        json_object_set_new(host, "Memory", json_integer(memory_bytes));
+    add_memory_limit(d, host);
     add_environment(d, spec);
     add_credentials(spec, host);
-    for (const char **v = driver_strings(d, "Volumes"); *v != NULL && outcome == DRIVER_DONE; v++)
-        outcome = add_volume(d, host, *v);
-    for (const char **p = driver_strings(d, "Ports"); *p != NULL && outcome == DRIVER_DONE; p++)
-        outcome = add_port(d, spec, *p);
-    return outcome;
+    for (const char **volume = driver_strings(d, "Volumes"); *volume != NULL; volume++)
+        json_array_append_new(part(host, "Binds", json_array), json_string(*volume));
+    for (const char **ports = driver_strings(d, "Ports"); *ports != NULL; ports++)
+        add_ports(d, spec, *ports);
 }
 
 static void add_safeguards(struct driver *d, json_t *spec, const char *permit)
@@ -263,15 +168,15 @@ static void add_safeguards(struct driver *d, json_t *spec, const char *permit)
 
 enum driver_outcome spec_make(struct driver *d, const char *permit, json_t **ret)
 {
-    json_t *spec;
-    enum driver_outcome outcome = read_options(d, &spec);
+    const char *fault = type_start_fault(d->type, d->properties, &d->call);
+    json_t *spec = NULL;
+    enum driver_outcome outcome = fault != NULL ? INVALID("%s", fault) : read_options(d, &spec);
 
-    if (outcome == DRIVER_DONE)
-        outcome = add_properties(d, spec);
     if (outcome != DRIVER_DONE) {
         json_decref(spec);
         return outcome;
     }
+    add_properties(d, spec);
     add_safeguards(d, spec, permit);
     *ret = spec;
     return DRIVER_DONE;

@@ -11,6 +11,7 @@
 #include "resources/types/container/output.h"
 #include "resources/types/container/spec.h"
 #include "resources/types/container/state.h"
+#include "resources/types/container/volumes.h"
 
 /* Also removes the volumes that have no name: no later container would find them. */
 #define REMOVAL "?force=1&v=1"
@@ -70,7 +71,7 @@ static enum driver_outcome run(struct driver *d, const char *id)
 
     if (outcome == DRIVER_DONE && engine_is_podman(d)) {
         a = step(d, "prepare the container", "POST",
-                 arena_printf(&d->call, "/v3.0.0/libpod%s", path_of(d, id, "/init")), NULL);
+                 arena_printf(&d->call, "/libpod%s", path_of(d, id, "/init")), NULL);
         outcome = a.ok ? take(d, id) : engine_fail(&a, "start the container");
     }
     if (outcome != DRIVER_DONE)
@@ -175,7 +176,29 @@ enum driver_outcome start_container(struct driver *d)
     if (outcome == DRIVER_DONE)
         outcome = engine_check(d);
     if (outcome == DRIVER_DONE)
+        outcome = volumes_check(d, spec);
+    if (outcome == DRIVER_DONE)
         outcome = start_with(d, spec);
+    if (outcome == DRIVER_DONE)
+        volumes_warn(d, spec);
+    json_decref(spec);
+    return outcome;
+}
+
+enum driver_outcome start_is_possible(struct driver *d)
+{
+    enum driver_outcome outcome;
+    json_t *spec = NULL;
+
+    if (driver_may_be_provided(d, NULL))
+        return DRIVER_DONE;
+    outcome = spec_make(d, "", &spec);
+    if (outcome == DRIVER_DONE)
+        outcome = engine_check(d);
+    if (outcome == DRIVER_DONE)
+        outcome = volumes_check(d, spec);
+    if (outcome == DRIVER_DONE)
+        outcome = image_check(d);
     json_decref(spec);
     return outcome;
 }

@@ -9,6 +9,9 @@
  * has another is replaced; one that is not the resource's is refused and left alone. */
 enum driver_outcome start_container(struct driver *d);
 
+/* For could_start() of the driver. */
+enum driver_outcome start_is_possible(struct driver *d);
+
 /* Have the engine remove the container that this node has made for the resource, even one that
  * runs. If there is none afterwards, drop HOLD_UNDO. */
 void start_undo(struct driver *d, uint32_t limit_ms);

@@ -64,8 +64,10 @@ enum health state_health(struct driver *d, const char *id, const char **ret_text
 static enum driver_outcome fail_with_status(const json_t *container)
 {
     int status = (int)json_number_value(member_of(container, "State", "ExitCode"));
+    /* Docker sets this when any process of the container is killed, and keeps it. */
+    bool had_oom_kill = json_is_true(member_of(container, "State", "OOMKilled"));
 
-    if (json_is_true(member_of(container, "State", "OOMKilled")))
+    if (had_oom_kill && status == SIGNAL_BASE + SIGKILL)
         return driver_fail(ERROR_NOT_ENOUGH_MEMORY,
                            "the container ran out of memory and ended with status %d; raise "
                            "MemoryLimit",
@@ -75,7 +77,7 @@ static enum driver_outcome fail_with_status(const json_t *container)
         return driver_fail(ERROR_RESOURCE_FAILED,
                            "the container was killed by signal %d (status %d)",
                            status - SIGNAL_BASE, status);
-    return driver_fail(ERROR_RESOURCE_FAILED, "the container exited with status %d", status);
+    return driver_fail(ERROR_RESOURCE_FAILED, "the container exited with status %d%s", status, had_oom_kill ? "; the OOM killer had hit one of its processes at some time" : "");
 }
 
 static bool shows_exit(const struct engine_answer *a)

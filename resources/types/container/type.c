@@ -1,24 +1,26 @@
 /* Describes the types "docker" and "podman". Both engines speak the same API, so the types differ
  * in little but their socket. */
+#include "resources/types/container/given.h"
 #include "resources/types/describe.h"
 
 static const struct measure_word kill_or_stop[] = {{"kill", 0}, {"stop", 1}, {NULL, 0}};
 static const struct measure_word pulls[] = {{"never", 0}, {"missing", 1}, {"always", 2}, {NULL, 0}};
 
 #define PROPERTIES(socket_)                                                                        \
-    TEXT("Image", "", "image to run, such as docker.io/library/nginx:1.27", .required = true),     \
+    TEXT("Image", "", "image to run, such as docker.io/library/nginx:1.27", .required = true, .fault = given_image_fault),     \
         TEXT("Command", "",                                                                        \
-             "words to run, with quotes as in a shell but no expansion; empty: the image's own"),  \
+             "words to run, with quotes as in a shell but no expansion; empty: the image's own", .fault = given_command_fault),  \
         TEXTS("Environment", "more environment, each NAME=VALUE", .assignments = true),            \
         CREDENTIALS,                                                                               \
         TEXTS("Volumes",                                                                           \
-              "each SOURCE:TARGET[:OPTIONS]; SOURCE is a path or the name of a volume"),           \
-        TEXTS("Ports", "ports to publish, each [ADDRESS:]OUTSIDE:INSIDE[/udp]"),                   \
+              "each SOURCE:TARGET[:OPTIONS]; SOURCE is a path or the name of a volume", .fault = given_volume_fault),           \
+        SWITCH("ScratchVolumes", 0, "its volumes may start empty: create missing ones, and do not warn", .level = 4), \
+        TEXTS("Ports", "ports or ranges to publish, each [ADDRESS:]OUTSIDE:INSIDE[/udp]", .fault = given_ports_fault),                   \
         TEXT("Network", "", "host, none, or the name of a network; empty: the engine's default"),  \
         TEXT("User", "", "USER[:GROUP] in the container; empty: the image's own"),                 \
         NUMBER("MemoryLimit", 0, UINT32_MAX, "MiB of memory that it may use; 0: no limit"),        \
-        TEXT("Options", "", "JSON object that is merged into the request to create a container"),  \
-        TEXT("ContainerName", "", "name in the engine; empty: holdfast- and the resource's name"), \
+        TEXT("Options", "", "JSON object that is merged into the request to create a container", .fault = given_container_options_fault),  \
+        TEXT("ContainerName", "", "name in the engine; empty: holdfast- and the resource's name", .fault = given_container_name_fault), \
         NUMBER("Pull", 1, 2, "when to fetch the image from its registry",                          \
                .measure = {.words = pulls}),                                                       \
         TEXT("RegistryLogin", "", "USER:PASSWORD for the registry", .secret = true),               \
@@ -29,7 +31,7 @@ static const struct measure_word pulls[] = {{"never", 0}, {"missing", 1}, {"alwa
                .min = 1),                                                                          \
         NUMBER("StopTimeout", 10000, UINT32_MAX,                                                   \
                "time that it has after its stop signal, then it is killed", MS),                   \
-        TEXT("Socket", socket_, "Unix socket of the engine's API")
+        TEXT("Socket", socket_, "Unix socket of the engine's API", .fault = given_socket_fault)
 
 #define COMMON(properties_)                                                       \
     .looks_alive_ms = 5000, .is_alive_ms = 60000, .properties = (properties_),    \
@@ -44,6 +46,7 @@ const struct type docker_type = {
     .name = "Docker Container",
     .alias = "docker",
     .description = "runs a container through Docker's engine",
+    .fault = given_docker_fault,
     COMMON(docker_properties),
 };
 

@@ -1,0 +1,16 @@
+/* Keeps a container from starting on empty storage unnoticed. The engines create any directory or
+ * volume that they do not find. `spec` is from spec_make(), so the mounts of Options count, too.
+ * Blocks. */
+#ifndef HOLDFAST_RESOURCES_CONTAINER_VOLUMES_H
+#define HOLDFAST_RESOURCES_CONTAINER_VOLUMES_H
+
+#include <jansson.h>
+
+#include "resources/driver/driver.h"
+
+/* Refuse a path or a named volume that this node lacks, unless another resource may provide it. */
+enum driver_outcome volumes_check(struct driver *d, const json_t *spec);
+/* Warn if the running container writes to volumes that stay on this node, or are deleted with it. */
+void volumes_warn(struct driver *d, const json_t *spec);
+
+#endif
