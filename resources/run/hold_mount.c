@@ -39,7 +39,7 @@ struct survey {
     const struct mount_entry *made; /* In `own`; NULL: it is not mounted at its path. */
     struct bytes spaces;            /* Each a struct space. */
     struct bytes covered;           /* Each a struct mount_entry, of all namespaces. */
-    bool shares_superblock; /* A mount that may not stem from `made` has its superblock. */
+    bool shares_superblock;         /* A mount that may not stem from `made` has its superblock. */
 };
 
 /* -------------------------------------------------------------------- device */

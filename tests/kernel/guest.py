@@ -30,7 +30,7 @@ BOOT_S = 300  # Emulated beside much else; 15 on an idle machine.
 WITHOUT_TOO = """systemd-journald.service systemd-journald.socket systemd-journald-dev-log.socket
     systemd-journald-audit.socket systemd-tmpfiles-setup.service systemd-random-seed.service
     systemd-firstboot.service systemd-repart.service systemd-machine-id-commit.service
-    dbus.service dbus.socket""".split()
+    dbus.service dbus.socket systemd-logind.service""".split()
 
 AGENT = """[Service]
 ExecStart=/usr/bin/python3 -I -S /opt/agent.py

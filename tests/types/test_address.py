@@ -6,6 +6,7 @@ import time
 import pytest
 from hosts import cluster, wait_for
 from pages import commands
+from reports import lack, wait_for_warning, warning
 
 numbers = itertools.count(100)
 both_families = pytest.mark.parametrize("net", ["10.99.0.", "fd99::"])
@@ -160,16 +161,13 @@ def test_the_first_of_a_subnet_does_not_take_the_second_along(node):
 
 
 @pytest.mark.parametrize("ip, more, text", [
-    ("10.99.0.300", "", "no address"), ("224.0.0.5", "", "no address"),
-    ("10.99.0.70/33", "", "no address"), ("10.99.0.255", "", "last address"),
-    ("10.99.0.70", "SubnetMask=255.0.255.0", "does not fit"),
+    ("10.99.0.255", "", "last address"),
     ("10.99.0.70", "Interface=eth9", "no interface"), ("10.97.0.70", "", "in no subnet")])
 def test_wrong_properties_are_explained(node, ip, more, text):
     assert text in Address(node, ip, more).do("online", "Failed")
 
 
-@pytest.mark.parametrize("fault, text", [("ip address flush dev own", "is gone from own"),
-                                         ("ip link set far down", "no carrier"),
+@pytest.mark.parametrize("fault, text", [("ip link set far down", "no carrier"),
                                          ("ip link del own", "interface own is")])
 def test_a_loss_is_noticed_without_a_check(node, fault, text):
     node.sh("ip link del own || :; ip link add own up type veth peer name far; ip link set far up")
@@ -178,6 +176,111 @@ def test_a_loss_is_noticed_without_a_check(node, fault, text):
     address.do("online", "Online")
     node.sh(fault)
     assert text in str(node.wait("resource", address.name, "Failed", seconds=15))
+
+
+@pytest.fixture
+def lan(node):
+    """Gives the node a further interface, "lan"."""
+    node.sh("ip link add link eth0 name lan up type macvlan mode bridge")
+    yield
+    node.sh("ip link del lan")
+
+
+def source_for(node, peer):
+    routes = json.loads(node.sh(f"ip -j route get {peer} || echo []"))
+    return routes[0].get("prefsrc") if routes else None
+
+
+@pytest.mark.parametrize("net, own_prefix, prefix", [
+    ("10.95.0.", "/24", ""), ("10.94.0.", "/16", "/24"), ("fd95::", "/64 nodad", "")])
+def test_the_route_follows_the_nodes_own_address(node, lan, net, own_prefix, prefix):
+    own = f"{net}1{own_prefix} dev lan"
+    node.sh(f"ip address add {own}")
+    pair = [Address(node, net, "Lifetime=15", prefix=prefix) for _ in range(2)]
+    for address in pair:
+        address.do("online", "Online")
+    for removal in (f"del {own}", "flush dev lan"):
+        node.sh(f"ip address {removal}")
+        wait_for(lambda: node.succeeds(f"ip route get {net}2 | grep lan"), "there is a route")
+        node.sh(f"ip address add {own}")
+        wait_for(lambda: source_for(node, f"{net}2") == f"{net}1", "the node's address leads")
+    for address in pair:
+        wait_for(address.is_there, "it is there")
+        address.wait("Online")
+        address.do("offline", "Offline")
+    assert source_for(node, f"{net}2") == f"{net}1"
+
+
+def test_the_nodes_other_routes_survive_the_return_of_its_address(node, lan):
+    node.sh("ip address add 10.93.0.1/24 dev lan")
+    Address(node, "10.93.0.", "Lifetime=60").do("online", "Online")
+    node.sh("""ip route add 10.92.0.0/24 via 10.93.0.2
+               ip address del 10.93.0.1/24 dev lan; ip route add 10.91.0.0/24 via 10.93.0.2
+               ip address add 10.93.0.1/24 dev lan""")
+    for peer in ("10.91.0.1", "10.92.0.1"):
+        wait_for(lambda: source_for(node, peer) == "10.93.0.1", "the node's address leads")
+
+
+@both_families
+def test_it_is_put_back_unless_another_machine_has_it(node, neighbour, net):
+    address = Address(node, net, "Lifetime=60")
+    removal = f"ip address del {address.ip}/{64 if ':' in net else 24} dev eth0"
+    address.do("online", "Online")
+    for _ in range(3):
+        node.sh(removal)
+        wait_for(address.is_there, "it is put back")
+    add_by_hand(neighbour, address.ip)
+    node.sh(removal)
+    assert mac_of(neighbour) in address.wait("Failed")
+    assert not address.is_there()
+
+
+@both_families
+def test_a_later_duplicate_is_warned_of_while_it_lasts(node, neighbour, net):
+    address = Address(node, net, "IsAlivePollInterval=100", "Lifetime=60")
+    address.do("online", "Online")
+    add_by_hand(neighbour, address.ip)
+    wait_for_warning(node, address.name, mac_of(neighbour))
+    neighbour.sh(f"ip address flush dev eth0 to {address.ip}")
+    wait_for(lambda: not warning(node, address.name), "the warning is dropped")
+    address.wait("Online")
+    address.do("offline", "Offline")
+
+
+@pytest.mark.parametrize("net, prefix", [("10.99.0.", "/32"), ("fd99::", "/128")])
+def test_a_new_hardware_address_is_announced(node, neighbour, lan, net, prefix):
+    address = Address(node, net, "Interface=lan", "Announcements=1", prefix=prefix)
+    address.do("online", "Online")
+    neighbour.sh(f"ip neigh replace {address.ip} dev eth0 lladdr 02:00:00:00:00:01 nud stale")
+    node.sh("ip link set lan address 02:00:00:00:00:02")
+    wait_for(lambda: "02:00:00:00:00:02" in neighbour.sh(f"ip neigh show {address.ip}"),
+             "the neighbour has learnt it")
+
+
+@pytest.mark.parametrize("ip, prefix", [("fe80::1", "/64"), ("169.254.7.1", "/24")])
+def test_a_link_local_address_belongs_to_its_link(node, lan, ip, prefix):
+    first, second, third = (Address(node, ip, f"Interface={name}", prefix=prefix)
+                            for name in ("eth0", "lan", "lan"))
+    first.do("online", "Online")
+    second.do("online", "Online")
+    assert "another resource" in third.do("online", "Failed")
+    first.do("offline", "Offline")
+    assert ip + prefix in node.sh("ip address show dev lan")
+
+
+def test_a_link_local_address_without_its_link_is_warned_of(node, lan):
+    node.sh("ip address add fe80::2/64 dev lan nodad; ip address add fe80::3/64 dev eth0 nodad")
+    address = Address(node, "fe80::")
+    address.do("online", "Online")
+    wait_for_warning(node, address.name, "set Interface")
+    address.do("offline", "Offline")
+
+
+def test_a_standby_tells_what_it_lacks(node, lan):
+    node.sh("ip link set lan down")
+    assert lack(node, "address", "address", Address="10.99.0.2") == ""  # The owner has it.
+    assert "in no subnet" in lack(node, "address", "address", Address="10.90.0.2")
+    assert "is down" in lack(node, "address", "address", Address="10.90.0.2/24", Interface="lan")
 
 
 @pytest.mark.parametrize("victims", ["^hf-guardian: NAME$",

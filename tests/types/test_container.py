@@ -10,6 +10,7 @@ import engines
 import pytest
 from engines import IMAGE, Engine
 from hosts import TOP, cluster, wait_for
+from reports import lack, wait_for_warning, warning
 
 long = pytest.mark.skipif(not os.environ.get("HOLDFAST_TEST_LONG"), reason="long: make test-types")
 KINDS = [pytest.param(kind, marks=pytest.mark.skipif(bool(engines.why_not(kind)),
@@ -166,8 +167,7 @@ def test_a_signal_is_told_and_the_cluster_starts_it_again(engine):
 def test_running_out_of_memory_is_told(engine):
     if "memory" not in engine.host.path("/sys/fs/cgroup/cgroup.controllers").read_text():
         pytest.skip("cgroups of version 2 have no memory controller here")
-    box = Box(engine, "MemoryLimit=16", script="a=a; while :; do a=$a$a; done",
-              HostConfig={"MemorySwap": 16 << 20})
+    box = Box(engine, "MemoryLimit=16", script="a=a; while :; do a=$a$a; done")
     assert "ran out of memory" in box.failure()
 
 
@@ -186,11 +186,8 @@ def test_its_health_check_delays_online_and_is_an_embedded_failure(engine):
 
 
 @pytest.mark.parametrize(("wrong", "told"), [
-    ('Options={"HostConfig": {"RestartPolicy": {"Name": "always"}}}', "only the cluster may start"),
-    ('Options={"hostconfig": {}}', "HostConfig in another case"),
-    ("Options=--privileged", "Options is no JSON object"),
-    ("Command=echo 'a", "quote that is not closed"),
-    ("Ports=80/tcp", "is not [ADDRESS:]OUTSIDE:INSIDE"),
+    (r'Options={"\u0068ostconfig": {}}', "HostConfig in another case"),
+    ('Options={"HostConfig": {"Binds": ["/not/mounted:/data"]}}', "does not exist"),
     ("Volumes=/not/mounted:/data", "/not/mounted of Volumes does not exist"),
     ("Socket=/tmp/none", "cannot reach the engine at /tmp/none"),
     pytest.param("Command=/nonesuch", "/nonesuch", marks=long),
@@ -216,6 +213,74 @@ def test_its_image_is_pulled_as_the_policy_says(engine):
     node.sh("systemctl stop registry")
     box.do("set", "Pull=always")
     assert "this node's copy is used" in box.online().do("logs")
+
+
+def test_a_range_of_ports_is_published(engine):
+    box = Box(engine, "Network=", "Ports=8100-8102:80-82",
+              script="echo hi >/box/page; httpd -p 81 -h /box; sleep NUMBER & wait").online()
+    assert box.node.sh("curl -s --retry 5 --retry-all-errors 127.0.0.1:8101/page") == "hi"
+    assert len(engine.inspect(box.container)["HostConfig"]["PortBindings"]) == 3
+
+
+def test_a_standby_tells_what_it_lacks(engine):
+    def lack_for(*mounts, **more):
+        return lack(engine.host, "container", engine.kind, mounts, **{"Image": IMAGE, **more})
+    assert lack_for(Pull=0) == lack_for("/srv/disk", Volumes="/srv/disk/a:/a") == ""
+    assert "does not exist" in lack_for(Volumes="/srv/disk/a:/a")
+    assert "does not exist" in lack_for(Volumes="absent:/a")
+    assert "is not on this node" in lack_for(Image="localhost/absent", Pull=0)
+    assert "cannot reach the engine" in lack_for(Socket="/tmp/none")
+
+
+def test_a_restart_by_hand_in_maintenance_is_taken_over(engine):
+    box = Box(engine).online()
+    box.do("maintenance", "on")
+    engine.api("POST", f"/containers/{box.container}/restart")
+    pid = engine.inspect(box.container)["State"]["Pid"]
+    wait_for(lambda: box.node.ask("resource", "show", box.name)["pid"] == pid, "it is found")
+    box.do("maintenance", "off")
+    box.do("fail")
+    box.wait("Failed")
+    assert not box.sleepers()
+
+
+# ------------------------------------------------------------------- volumes
+
+
+def create_volume(engine, name, **options):
+    body = json.dumps({"Name": name, "DriverOpts": options})
+    engine.api("POST", "/volumes/create", f"-H 'Content-Type: application/json' -d '{body}'")
+
+
+def test_a_missing_volume_is_refused_unless_it_may_start_empty(engine):
+    create_volume(engine, "orders-old")
+    mounts = [{"Type": "volume", "Source": "orders", "Target": "/data"}]
+    assert "volume create orders" in Box(engine, HostConfig={"Mounts": mounts}).failure()
+    box = Box(engine, "Volumes=orders:/box")
+    assert "volume create orders" in box.failure()
+    box.do("set", "ScratchVolumes=on")
+    box.online()
+
+
+def test_volumes_whose_data_would_be_lost_are_warned_of(engine):
+    create_volume(engine, "stays")
+    create_volume(engine, "follows", type="none", o="bind", device="/shared")
+    box = Box(engine, Volumes={"/cache": {}},
+              HostConfig={"Binds": ["stays:/a", "follows:/b"]}).online()
+    wait_for_warning(box.node, box.name, "anonymous volumes (/cache)")
+    assert "local volumes (stays)" in warning(box.node, box.name)
+
+
+# ------------------------------------------------------ other engines' habits
+
+
+@pytest.mark.parametrize(("status", "told"), [(137, "ran out of memory"), (3, "exited with")])
+def test_an_engine_that_needs_versions_and_remembers_an_oom_kill(engine, status, told):
+    node, socket = engine.host, f"/tmp/proxy{status}.sock"
+    node.write("/tmp/proxy.py", (pathlib.Path(__file__).parent / "engine_proxy.py").read_text())
+    node.sh(f"systemd-run /usr/bin/python3 /tmp/proxy.py {socket} {engines.SOCKETS[engine.kind]}")
+    wait_for(node.path(socket).exists, "the proxy listens")
+    assert told in Box(engine, f"Socket={socket}", script=f"exit {status}").failure()
 
 
 # ------------------------------------------------------------- found running
@@ -363,7 +428,7 @@ def test_a_node_that_is_cut_off_ends_it_before_another_starts_it(kind):
 def test_a_shutdown_leaves_it_running_until_its_dependent_has_stopped():
     """By default Podman puts a container into a scope, which systemd stops at a shutdown."""
     script = "trap 'echo container >>/box/stops; exit' TERM; sleep NUMBER & wait"
-    with cluster(1) as (n1,):
+    with cluster(1, enabled=False) as (n1,):
         if not n1.succeeds("systemctl start dbus"):
             pytest.skip("dbus is not installed")
         box = Box(Engine(n1, "podman", cgroup_manager="systemd"), "Volumes=/shared:/box",

@@ -9,8 +9,10 @@ import stat
 import pytest
 from hosts import cluster, wait_for
 from pages import commands
+from reports import lack
 
-from disks import LOOP_MAJOR, shared_disk, why_no_disks  # isort: skip (hosts sets the path)
+from disks import (  # isort: skip (hosts sets the path)
+    LOOP_MAJOR, LOOP_SET_STATUS64, loop_info, shared_disk, why_no_disks)
 
 pytestmark = pytest.mark.skipif(bool(why_no_disks()), reason=why_no_disks())
 numbers = itertools.count(1000)
@@ -86,6 +88,7 @@ def new_disk(node, kind="ext4"):
     with shared_disk([node.machine], f"sd{next(numbers)}", 32 if kind == "ext4" else 320,
                      f"mkfs.{kind} -q") as made:
         yield made
+        node.path(made.path).unlink()  # Another test's disk may get the device's number.
 
 
 @pytest.fixture
@@ -365,11 +368,44 @@ def test_no_other_node_is_to_try_a_device_that_is_mounted_here(node, disk, mount
 
 
 @pytest.mark.parametrize("device, directory, text", [
-    ("none", "/", "needs what is in"), ("none", "/var/lib/../lib", "needs what is in"),
-    ("none", "srv", "no absolute path"), ("LABEL=nowhere", None, "this node has no"),
+    ("/dev/none", "/var/lib/../lib", "needs what is in"),
+    ("LABEL=nowhere", None, "this node has no"),
     ("/srv", None, "neither a block device")])
 def test_wrong_properties_are_explained(node, device, directory, text):
     assert text in Mount(node, device, directory=directory).do("online", "Failed")
+
+
+@pytest.mark.parametrize("tag", ["LABEL", "UUID"])
+def test_a_name_that_fits_a_copy_of_the_disk_is_refused(node, disk, tag):
+    node.sh(f"e2label {disk.path} twin{next(numbers)}")
+    device = f"{tag}=" + node.sh(f"blkid -p -s {tag} -o value {disk.path}")
+    mount = Mount(node, device, "Type=ext4")
+    with new_disk(node) as copy:
+        node.sh(f"dd if={disk.path} of={copy.path} bs=1M conv=fsync")
+        assert "may be an old copy" in mount.do("online", "Failed")
+        assert copy.path in lack(node, "filesystem", "filesystem", Device=device, Directory="/mnt")
+        node.sh(f"wipefs -a {copy.path}")
+        mount.do("online", "Online")
+    mount.do("offline", "Offline")
+
+
+@pytest.mark.parametrize("kind", ["ext4", "xfs"])
+def test_a_disk_that_was_grown_elsewhere_is_not_taken_for_damaged(node, kind):
+    with new_disk(node, kind) as disk:
+        fcntl.ioctl(disk.loops[node.name], LOOP_SET_STATUS64, loop_info(16 << 20))
+        mount = Mount(node, disk.path, f"Type={kind}")
+        assert "sees only 16384 KiB" in mount.do("online", "Failed")
+        fcntl.ioctl(disk.loops[node.name], LOOP_SET_STATUS64, loop_info())
+        mount.do("online", "Online")
+        mount.do("offline", "Offline")
+
+
+def test_a_standby_tells_what_it_lacks(node, disk):
+    def lack_for(device, *mounts):
+        return lack(node, "filesystem", "filesystem", mounts, Device=device, Directory="/srv/new")
+    assert lack_for(disk.path) == "" and not node.path("/srv/new").exists()
+    assert "this node has no" in lack_for("/srv/disks/image")
+    assert lack_for("/srv/disks/image", "/srv/disks") == ""
 
 
 def test_fsck_repairs_or_refuses(node, disk, mount):

@@ -36,7 +36,7 @@ static struct neighbours neighbours = {.fd = -1, .hold = &hold};
 static int changes = -1; /* See interfaces_watch(). */
 static unsigned announced;
 static uint64_t renew_ms, announce_ms; /* When the next one is due. */
-static uint64_t expiry_ms; /* The kernel keeps the address at least until then; 0: unknown. */
+static uint64_t expiry_ms;   /* The kernel keeps the address at least until then; 0: unknown. */
 static unsigned probes_left; /* A conflict is over when this many more probes get no answer. */
 
 static enum driver_outcome cannot(const char *what, int error)
@@ -116,7 +116,8 @@ static int renew(struct driver *d, const struct assigned_list *list)
      * leave that route alone if it was ever the node's: its address may return at any moment. */
     shares_route |= hold.address.family == AF_INET6 && !with_route;
     int error = interface_put_address(&hold, lifetime_s, with_route && !shares_route);
-    return error == 0 && with_route && shares_route ? interface_put_route(&hold, lifetime_s) : error;
+    return error == 0 && with_route && shares_route ? interface_put_route(&hold, lifetime_s)
+                                                    : error;
 }
 
 /* Removing the first address of an IPv4 subnet must not take the others along. */
@@ -174,7 +175,8 @@ static enum driver_outcome put_back(struct driver *d)
     if (detects_conflicts(d))
         error = neighbours_probe(&neighbours, probe_ms, mac);
     if (error == EADDRINUSE)
-        return fail_as_gone(arena_printf(&d->call, "the machine with the hardware address %s has it",
+        return fail_as_gone(arena_printf(&d->call,
+                                         "the machine with the hardware address %s has it",
                                          neighbours_format(mac, &d->call)));
     if (check_interface(DRIVER_FAILED, &interface) != DRIVER_DONE)
         return DRIVER_FAILED;

@@ -88,7 +88,8 @@ static enum driver_outcome follow_restart(struct driver *d)
     struct hold former;
     bool ended = true;
 
-    if (!holds_find(d->holds, HOLD_PROCESS, &former) || !state_ends_within(d, 0) || !custody_recall(d, &facts))
+    if (!holds_find(d->holds, HOLD_PROCESS, &former) || !state_ends_within(d, 0) ||
+        !custody_recall(d, &facts))
         return DRIVER_DONE;
     struct engine_answer a = engine_ask_about(d, "GET", facts.id, "/json", ENGINE_GLANCE_MS);
     if (!json_is_true(member_of(a.body, "State", "Running")) ||

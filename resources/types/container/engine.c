@@ -44,7 +44,8 @@ static void read_version(const char *line, const char *header, char prefix[PREFI
 {
     char number[16];
 
-    if (strncasecmp(line, header, strlen(header)) == 0 && sscanf(line + strlen(header), " %15[0-9.]", number) == 1)
+    if (strncasecmp(line, header, strlen(header)) == 0 &&
+        sscanf(line + strlen(header), " %15[0-9.]", number) == 1)
         snprintf(prefix, PREFIX_BYTES, "/v%s", number);
 }
 
@@ -70,7 +71,8 @@ static CURLcode perform(struct driver *d, struct transfer *t)
         headers = curl_slist_append(headers, r->header);
     curl_easy_setopt(t->curl, CURLOPT_UNIX_SOCKET_PATH, driver_text(d, "Socket"));
     curl_easy_setopt(t->curl, CURLOPT_PROXY, "");
-    curl_easy_setopt(t->curl, CURLOPT_URL, arena_printf(&d->call, "http://engine%s%s", prefix, r->path));
+    curl_easy_setopt(t->curl, CURLOPT_URL,
+                     arena_printf(&d->call, "http://engine%s%s", prefix, r->path));
     curl_easy_setopt(t->curl, CURLOPT_CUSTOMREQUEST, r->method);
     if (strcmp(r->method, "POST") == 0)
         curl_easy_setopt(t->curl, CURLOPT_POSTFIELDS, body != NULL ? body : "");

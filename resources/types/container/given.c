@@ -76,7 +76,8 @@ static unsigned read_port(const char *text)
     char *end;
     unsigned long port = strtoul(text, &end, 10);
 
-    return isdigit((unsigned char)text[0]) && *end == '\0' && port <= UINT16_MAX ? (unsigned)port : 0;
+    return isdigit((unsigned char)text[0]) && *end == '\0' && port <= UINT16_MAX ? (unsigned)port
+                                                                                 : 0;
 }
 
 /* Read PORT or FIRST-LAST. Returns the number of ports, or 0 if `text` is neither. */
@@ -93,7 +94,8 @@ static unsigned read_range(char *text, unsigned *ret_first)
 
 static bool is_protocol(const char *text)
 {
-    return strcasecmp(text, "tcp") == 0 || strcasecmp(text, "udp") == 0 || strcasecmp(text, "sctp") == 0;
+    return strcasecmp(text, "tcp") == 0 || strcasecmp(text, "udp") == 0 ||
+           strcasecmp(text, "sctp") == 0;
 }
 
 const char *given_ports_read(const char *text, struct arena *a, struct given_ports *ret)
@@ -172,11 +174,13 @@ const char *given_socket_fault(const char *text, struct arena *a)
                                                    : type_path_fault(text, a);
 }
 
-const char *given_docker_fault(const struct type *t, const struct value *properties, struct arena *a)
+const char *given_docker_fault(const struct type *t, const struct value *properties,
+                               struct arena *a)
 {
     uint32_t mib = type_get_dword(t, properties, "MemoryLimit");
 
     if (mib == 0 || mib >= DOCKER_MEMORY_MIB_MIN)
         return NULL;
-    return arena_printf(a, "MemoryLimit is in MiB, and Docker needs at least %d", DOCKER_MEMORY_MIB_MIN);
+    return arena_printf(a, "MemoryLimit is in MiB, and Docker needs at least %d",
+                        DOCKER_MEMORY_MIB_MIN);
 }

@@ -1,5 +1,6 @@
 /* Reads and checks the properties of a container, as far as that needs no engine. Pure. Functions
- * that return a text return the fault, as `fault` of a property does, or NULL. Results live in `a`. */
+ * that return a text return the fault, as `fault` of a property does, or NULL. Results live in `a`.
+ */
 #ifndef HOLDFAST_RESOURCES_CONTAINER_GIVEN_H
 #define HOLDFAST_RESOURCES_CONTAINER_GIVEN_H
 
@@ -24,6 +25,7 @@ const char *given_ports_fault(const char *text, struct arena *a);
 const char *given_socket_fault(const char *text, struct arena *a);
 const char *given_volume_fault(const char *text, struct arena *a);
 /* For `fault` of the type "docker". */
-const char *given_docker_fault(const struct type *t, const struct value *properties, struct arena *a);
+const char *given_docker_fault(const struct type *t, const struct value *properties,
+                               struct arena *a);
 
 #endif

@@ -1,5 +1,5 @@
-/* Checks the JSON in a container's Options. The daemon links no JSON library, so this file scans the
- * text itself. It builds no values. */
+/* Checks the JSON in a container's Options. The daemon links no JSON library, so this file scans
+ * the text itself. It builds no values. */
 #include <string.h>
 
 #include "resources/types/container/given.h"
@@ -79,7 +79,8 @@ static bool scan_string(struct scanner *s)
  * case, so a key in another case could undo what Holdfast sets. */
 static const char *member_fault(const struct scanner *s, enum scope scope, const char *key)
 {
-    static const char *const own[] = {"HostConfig", "Labels", "Mounts", "RestartPolicy", "AutoRemove"};
+    static const char *const own[] = {"HostConfig", "Labels", "Mounts", "RestartPolicy",
+                                      "AutoRemove"};
 
     for (size_t i = 0; scope != SCOPE_OTHER && i < sizeof own / sizeof own[0]; i++)
         if (strcasecmp(key, own[i]) == 0 && strcmp(key, own[i]) != 0)
@@ -89,7 +90,8 @@ static const char *member_fault(const struct scanner *s, enum scope scope, const
         return "it has a RestartPolicy, but only the cluster may start the container; use the "
                "resource's RestartAction";
     if (scope == SCOPE_HOST && strcmp(key, "AutoRemove") == 0 && starts_with(s->at, "true"))
-        return "AutoRemove would lose the exit status; leave it out, Holdfast removes the container";
+        return "AutoRemove would lose the exit status; leave it out, Holdfast removes the "
+               "container";
     return NULL;
 }
 

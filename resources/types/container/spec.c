@@ -58,7 +58,8 @@ static void set_text(json_t *object, const char *key, const char *text)
 
 static void add_command(struct driver *d, json_t *spec)
 {
-    for (const char **word = given_command_words(driver_text(d, "Command"), &d->call); *word != NULL; word++)
+    for (const char **word = given_command_words(driver_text(d, "Command"), &d->call);
+         *word != NULL; word++)
         json_array_append_new(part(spec, "Cmd", json_array), json_string(*word));
 }
 

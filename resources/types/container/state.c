@@ -77,7 +77,9 @@ static enum driver_outcome fail_with_status(const json_t *container)
         return driver_fail(ERROR_RESOURCE_FAILED,
                            "the container was killed by signal %d (status %d)",
                            status - SIGNAL_BASE, status);
-    return driver_fail(ERROR_RESOURCE_FAILED, "the container exited with status %d%s", status, had_oom_kill ? "; the OOM killer had hit one of its processes at some time" : "");
+    return driver_fail(ERROR_RESOURCE_FAILED, "the container exited with status %d%s", status,
+                       had_oom_kill ? "; the OOM killer had hit one of its processes at some time"
+                                    : "");
 }
 
 static bool shows_exit(const struct engine_answer *a)

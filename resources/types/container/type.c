@@ -7,20 +7,26 @@ static const struct measure_word kill_or_stop[] = {{"kill", 0}, {"stop", 1}, {NU
 static const struct measure_word pulls[] = {{"never", 0}, {"missing", 1}, {"always", 2}, {NULL, 0}};
 
 #define PROPERTIES(socket_)                                                                        \
-    TEXT("Image", "", "image to run, such as docker.io/library/nginx:1.27", .required = true, .fault = given_image_fault),     \
+    TEXT("Image", "", "image to run, such as docker.io/library/nginx:1.27", .required = true,      \
+         .fault = given_image_fault),                                                              \
         TEXT("Command", "",                                                                        \
-             "words to run, with quotes as in a shell but no expansion; empty: the image's own", .fault = given_command_fault),  \
+             "words to run, with quotes as in a shell but no expansion; empty: the image's own",   \
+             .fault = given_command_fault),                                                        \
         TEXTS("Environment", "more environment, each NAME=VALUE", .assignments = true),            \
         CREDENTIALS,                                                                               \
-        TEXTS("Volumes",                                                                           \
-              "each SOURCE:TARGET[:OPTIONS]; SOURCE is a path or the name of a volume", .fault = given_volume_fault),           \
-        SWITCH("ScratchVolumes", 0, "its volumes may start empty: create missing ones, and do not warn", .level = 4), \
-        TEXTS("Ports", "ports or ranges to publish, each [ADDRESS:]OUTSIDE:INSIDE[/udp]", .fault = given_ports_fault),                   \
+        TEXTS("Volumes", "each SOURCE:TARGET[:OPTIONS]; SOURCE is a path or the name of a volume", \
+              .fault = given_volume_fault),                                                        \
+        SWITCH("ScratchVolumes", 0,                                                                \
+               "its volumes may start empty: create missing ones, and do not warn", .level = 4),   \
+        TEXTS("Ports", "ports or ranges to publish, each [ADDRESS:]OUTSIDE:INSIDE[/udp]",          \
+              .fault = given_ports_fault),                                                         \
         TEXT("Network", "", "host, none, or the name of a network; empty: the engine's default"),  \
         TEXT("User", "", "USER[:GROUP] in the container; empty: the image's own"),                 \
         NUMBER("MemoryLimit", 0, UINT32_MAX, "MiB of memory that it may use; 0: no limit"),        \
-        TEXT("Options", "", "JSON object that is merged into the request to create a container", .fault = given_container_options_fault),  \
-        TEXT("ContainerName", "", "name in the engine; empty: holdfast- and the resource's name", .fault = given_container_name_fault), \
+        TEXT("Options", "", "JSON object that is merged into the request to create a container",   \
+             .fault = given_container_options_fault),                                              \
+        TEXT("ContainerName", "", "name in the engine; empty: holdfast- and the resource's name",  \
+             .fault = given_container_name_fault),                                                 \
         NUMBER("Pull", 1, 2, "when to fetch the image from its registry",                          \
                .measure = {.words = pulls}),                                                       \
         TEXT("RegistryLogin", "", "USER:PASSWORD for the registry", .secret = true),               \

@@ -18,7 +18,8 @@ struct volume {
 /* The driver "local" keeps a volume in the engine's directory, unless it is to mount a device. */
 static bool is_local(const char *driver, const json_t *options)
 {
-    return (driver[0] == '\0' || strcmp(driver, "local") == 0) && json_object_get(options, "device") == NULL;
+    return (driver[0] == '\0' || strcmp(driver, "local") == 0) &&
+           json_object_get(options, "device") == NULL;
 }
 
 /* List what the engine would create. It refuses a missing path in Mounts by itself. */
@@ -39,8 +40,9 @@ static const struct volume *list_volumes(struct driver *d, const json_t *spec)
         const json_t *mount = json_array_get(mounts, i);
         const json_t *config = member_of(mount, "VolumeOptions", "DriverConfig");
         const char *source = text_of(json_object_get(mount, "Source"));
-        bool is_defined = !engine_is_podman(d) && /* Podman may ignore DriverConfig. */
-                          !is_local(text_of(json_object_get(config, "Name")), json_object_get(config, "Options"));
+        bool is_defined =
+            !engine_is_podman(d) && /* Podman may ignore DriverConfig. */
+            !is_local(text_of(json_object_get(config, "Name")), json_object_get(config, "Options"));
 
         if (strcmp(text_of(json_object_get(mount, "Type")), "volume") == 0 && source[0] != '\0')
             *next++ = (struct volume){source, is_defined};
@@ -62,7 +64,8 @@ static struct engine_answer inspect_volume(struct driver *d, const char *name)
 
 static enum driver_outcome check_path(const struct driver *d, const char *path)
 {
-    if (access(path, F_OK) == 0 || errno != ENOENT || (d->question != NULL && driver_may_be_provided(d, path)))
+    if (access(path, F_OK) == 0 || errno != ENOENT ||
+        (d->question != NULL && driver_may_be_provided(d, path)))
         return DRIVER_DONE;
     return driver_say(DRIVER_NOT_HERE, ERROR_PATH_NOT_FOUND,
                       "%s of Volumes does not exist here; make it, or let the resource depend "
@@ -89,7 +92,8 @@ enum driver_outcome volumes_check(struct driver *d, const json_t *spec)
 {
     enum driver_outcome outcome = DRIVER_DONE;
 
-    for (const struct volume *v = list_volumes(d, spec); v->source != NULL && outcome == DRIVER_DONE; v++) {
+    for (const struct volume *v = list_volumes(d, spec);
+         v->source != NULL && outcome == DRIVER_DONE; v++) {
         if (v->source[0] == '/')
             outcome = check_path(d, v->source);
         else if (!v->is_defined && driver_number(d, "ScratchVolumes") == 0)
@@ -111,7 +115,8 @@ static bool stays_here(struct driver *d, const char *name)
 {
     struct engine_answer a = inspect_volume(d, name);
 
-    return a.ok && is_local(text_of(json_object_get(a.body, "Driver")), json_object_get(a.body, "Options"));
+    return a.ok &&
+           is_local(text_of(json_object_get(a.body, "Driver")), json_object_get(a.body, "Options"));
 }
 
 static const char *joined(const char *list, const char *item, struct arena *a)
@@ -144,10 +149,13 @@ void volumes_warn(struct driver *d, const json_t *spec)
     if (local != NULL)
         driver_tell_notice(TOPIC_LOCAL, NOTICE_WARNING,
                            "data in local volumes (%s) do not follow the group to another node: "
-                           "use shared storage, or set ScratchVolumes=on", local);
+                           "use shared storage, or set ScratchVolumes=on",
+                           local);
     if (anonymous != NULL)
-        driver_tell_notice(TOPIC_ANONYMOUS, NOTICE_WARNING,
-                           "data in anonymous volumes (%s) are deleted when the container stops: "
-                           "copy them to shared storage and add that to Volumes, or set ScratchVolumes=on", anonymous);
+        driver_tell_notice(
+            TOPIC_ANONYMOUS, NOTICE_WARNING,
+            "data in anonymous volumes (%s) are deleted when the container stops: "
+            "copy them to shared storage and add that to Volumes, or set ScratchVolumes=on",
+            anonymous);
     json_decref(mounts);
 }

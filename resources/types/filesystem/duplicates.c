@@ -30,7 +30,8 @@ struct identity {
 static const struct tag *tag_of(const char *device)
 {
     for (size_t i = 0; i < sizeof tags / sizeof tags[0]; i++)
-        if (fnmatch(tags[i].pattern, device, 0) == 0 || fnmatch(tags[i].link_pattern, device, 0) == 0)
+        if (fnmatch(tags[i].pattern, device, 0) == 0 ||
+            fnmatch(tags[i].link_pattern, device, 0) == 0)
             return &tags[i];
     return NULL;
 }
@@ -63,7 +64,8 @@ static struct identity identify(const char *node, const struct tag *tag, struct 
  * unrelated disk that hangs must not hold up a failover. */
 static bool udev_rules_out(dev_t device, const struct tag *tag, const char *value, struct arena *a)
 {
-    FILE *file = fopen(arena_printf(a, "/run/udev/data/b%u:%u", major(device), minor(device)), "re");
+    FILE *file =
+        fopen(arena_printf(a, "/run/udev/data/b%u:%u", major(device), minor(device)), "re");
     char line[1100] = "";
     bool found = false;
 

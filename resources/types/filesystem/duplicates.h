@@ -1,4 +1,5 @@
-/* Finds out whether a label or UUID names more than one disk, as after a disk was cloned. Blocks. */
+/* Finds out whether a label or UUID names more than one disk, as after a disk was cloned. Blocks.
+ */
 #ifndef HOLDFAST_RESOURCES_FILESYSTEM_DUPLICATES_H
 #define HOLDFAST_RESOURCES_FILESYSTEM_DUPLICATES_H
 

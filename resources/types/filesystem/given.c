@@ -3,8 +3,10 @@
 #include "resources/types/filesystem/kinds.h"
 
 const char *const given_system_directories[] = {
-    "/bin", "/boot", "/etc", "/lib", "/lib64", "/sbin", "/tmp", "/usr/bin", "/usr/lib", "/usr/sbin",
-    "/var/lib", "/var/log", "/run/systemd", "/run/holdfast", "/run/holdfast-holds", "/etc/holdfast", NULL,
+    "/bin",          "/boot",    "/etc",         "/lib",          "/lib64",
+    "/sbin",         "/tmp",     "/usr/bin",     "/usr/lib",      "/usr/sbin",
+    "/var/lib",      "/var/log", "/run/systemd", "/run/holdfast", "/run/holdfast-holds",
+    "/etc/holdfast", NULL,
 };
 const char *const given_kernel_directories[] = {"/dev", "/proc", "/sys", NULL};
 
@@ -33,7 +35,8 @@ const char *given_mount_options_fault(const char *text, struct arena *a)
 {
     (void)a;
     /* Only the value of an option may contain a space. */
-    if (text[strcspn(text, "= ")] == ' ' || (strchr(text, '"') == NULL && strstr(text, ", ") != NULL))
+    if (text[strcspn(text, "= ")] == ' ' ||
+        (strchr(text, '"') == NULL && strstr(text, ", ") != NULL))
         return "separate the options by commas without spaces, as in noatime,nodev";
     return NULL;
 }

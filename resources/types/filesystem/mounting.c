@@ -63,7 +63,8 @@ enum driver_outcome mounting_check_programs(struct driver *d, const struct sourc
         needed = "mount.nfs";
     if (is_installed(d, needed))
         return DRIVER_DONE;
-    return driver_say(DRIVER_NOT_HERE, ERROR_FILE_NOT_FOUND, "this node has no %s: install it", needed);
+    return driver_say(DRIVER_NOT_HERE, ERROR_FILE_NOT_FOUND, "this node has no %s: install it",
+                      needed);
 }
 
 enum driver_outcome mounting_refresh(struct driver *d, const struct source *s)
@@ -202,8 +203,8 @@ static const char *options_for(struct driver *d, const struct source *s)
 
 enum driver_outcome mounting_mount(struct driver *d, const struct source *s, const char *point)
 {
-    const char *argv[] = {"mount",    "-o",  options_for(d, s), "--source", s->name,
-                          "--target", point, NULL,           s->type,    NULL};
+    const char *argv[] = {"mount", "-o", options_for(d, s), "--source", s->name, "--target",
+                          point,   NULL, s->type,           NULL};
     const struct program mount = {
         .argv = argv, .environment = environment(d), .limit_ms = UNLIMITED_MS};
     struct program_result r;

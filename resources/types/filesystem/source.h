@@ -16,7 +16,8 @@ struct source {
     int loop;
 };
 
-/* Fill in `ret`, and change nothing: an image gets no device. Returns DRIVER_DONE, or says why not. */
+/* Fill in `ret`, and change nothing: an image gets no device. Returns DRIVER_DONE, or says why not.
+ */
 enum driver_outcome source_locate(struct driver *d, struct source *ret);
 /* Like source_locate(), and give an image its loop device. `mounts` are those of the machine. */
 enum driver_outcome source_find(struct driver *d, const struct mount_table *mounts,
