@@ -8,6 +8,7 @@
 #include "base/text.h"
 #include "node/absent_founder.h"
 #include "node/api/build.h"
+#include "node/api/misgivings.h"
 #include "node/api/private.h"
 #include "node/api/secrets.h"
 #include "node/replica.h"
@@ -237,6 +238,19 @@ static void take_persistent(struct building *b)
 uint32_t build_named(struct building *b)
 {
     b->cmd.name = name_in(b, "name");
+    return 0;
+}
+
+uint32_t build_resource_delete(struct building *b)
+{
+    build_named(b);
+    if (b->rehearses || b->cmd.name == NULL)
+        return 0;
+    const struct resource *r =
+        cluster_resource_by_name(replica_cluster(b->api->config.replica), b->cmd.name);
+    const char *misgiving = r != NULL ? misgiving_of_deletion(r, &b->arena) : NULL;
+    if (misgiving != NULL)
+        build_warn(b, misgiving);
     return 0;
 }
 

@@ -54,6 +54,7 @@ uint32_t build_fence_create(struct building *b);
 uint32_t build_fence_level(struct building *b);
 uint32_t build_group(struct building *b);
 uint32_t build_resource_create(struct building *b);
+uint32_t build_resource_delete(struct building *b);
 uint32_t build_resource_set(struct building *b);
 uint32_t build_resource_move(struct building *b);
 uint32_t build_depend(struct building *b);

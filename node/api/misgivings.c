@@ -2,12 +2,14 @@
 
 #include <string.h>
 
+#include "base/shell_word.h"
 #include "base/text.h"
 #include "groupmgr/claim.h"
 #include "groupmgr/double_run.h"
 #include "node/api/build.h"
 #include "node/api/startable.h"
 #include "node/stop_times.h"
+#include "resources/types/systemd/given.h"
 #include "resources/types/types.h"
 
 /* ------------------------------------------------------------------- rivals */
@@ -116,4 +118,28 @@ const char *misgiving_of_start(const struct resource *r, struct arena *a)
     const struct type *t = type_find(r->type);
 
     return t != NULL ? startable_fault(t, r, a) : NULL;
+}
+
+/* ---------------------------------------------------------------- deletions */
+
+/* A unit keeps the drop-in of resources/types/systemd/gate.h. */
+const char *misgiving_of_deletion(const struct resource *r, struct arena *a)
+{
+    if (type_find(r->type) != type_find("systemd"))
+        return NULL;
+    for (unsigned i = 0; i < r->property_count; i++) {
+        const struct property *p = &r->properties[i];
+
+        if (!name_equal(p->name, "ServiceName") || p->type != PROPERTY_SZ || p->text_len == 0 ||
+            given_unit_fault(p->text, a) != NULL)
+            continue;
+        const char *unit = given_unit_name(p->text, a);
+        const char *path = arena_printf(a, "/run/systemd/system/%s.d/zz-holdfast.conf", unit);
+        return arena_printf(
+            a,
+            "a node that has run %s refuses to start it until its next boot: to use "
+            "it without the cluster, run `rm -f %s && systemctl daemon-reload` there",
+            unit, shell_path(path).text);
+    }
+    return NULL;
 }

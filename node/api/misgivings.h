@@ -15,4 +15,7 @@ const char *misgiving_of_settings(const struct cluster *c, const struct command 
 /* Get why no node can start `r`, as far as its properties tell. */
 const char *misgiving_of_start(const struct resource *r, struct arena *a);
 
+/* Get the warning about what a deletion of `r` leaves behind on the nodes. */
+const char *misgiving_of_deletion(const struct resource *r, struct arena *a);
+
 #endif

@@ -291,9 +291,6 @@ def test_a_unit_whose_file_was_deleted_is_not_stopped_without_its_stop_command(n
 
 @pytest.mark.parametrize("text, given, reason", [
     (PLAIN, "NAME-missing", "has no unit"),
-    (PLAIN, "NAME@", "correct ServiceName"),
-    (PLAIN, "../NAME", "correct ServiceName"),
-    (PLAIN, "basic.target", "is no service"),
     (PLAIN, "holdfastd", "is Holdfast itself"),
     (PLAIN + "PAMName=login", "NAME", "PAMName"),
     (PLAIN + "StandardInputText=a", "NAME", "StandardInput"),
@@ -420,6 +417,13 @@ def test_a_unit_of_another_group_is_not_pulled_in_until_its_resource_is_deleted(
     other.sh("holdfast resource delete NAME")
     u.online()
     assert other.settles() == "active"
+
+
+def test_a_deletion_says_how_to_release_the_unit(node):
+    u = Unit(node)
+    u.online()
+    said = u.sh("holdfast resource offline NAME --wait; holdfast resource delete NAME 2>&1")
+    u.sh(re.findall("`(rm .*)`", said)[0] + "; systemctl start NAME")
 
 
 def test_a_standby_check_finds_a_missing_or_masked_unit(node):

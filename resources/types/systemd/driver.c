@@ -10,9 +10,11 @@
 #include "base/clock.h"
 #include "base/error.h"
 #include "base/pidfd.h"
+#include "base/shell_word.h"
 #include "resources/driver/secrets.h"
 #include "resources/types/systemd/companions.h"
 #include "resources/types/systemd/gate.h"
+#include "resources/types/systemd/given.h"
 #include "resources/types/systemd/handover.h"
 #include "resources/types/systemd/refusal.h"
 #include "resources/types/systemd/strays.h"
@@ -43,7 +45,7 @@ static struct {
 
 static const char *given_name(struct driver *d)
 {
-    return service_full_name(driver_text(d, "ServiceName"), &d->call);
+    return given_unit_name(driver_text(d, "ServiceName"), &d->call);
 }
 
 static bool find_own_undo(struct driver *d, struct hold *ret)
@@ -170,7 +172,7 @@ static enum driver_outcome judge_end(struct driver *d, const struct service *s)
             "status 0; to restart it, use `holdfast resource restart` or maintenance",
             s->id);
     return driver_fail(ERROR_RESOURCE_FAILED, "%s has failed: %s; see `journalctl -u %s`", s->id,
-                       service_describe_end(s, &d->call), s->id);
+                       service_describe_end(s, &d->call), shell_word(s->id).text);
 }
 
 /* Judge the unit by its cgroup alone. */
@@ -285,7 +287,7 @@ static enum driver_outcome prepare(struct driver *d, struct service *s)
     if (!gate_is_loaded(s, &d->call))
         return driver_fail(ERROR_CLUSTER_RESOURCE_CONFIGURATION_ERROR,
                            "another file overrides zz-holdfast.conf: see `systemctl cat %s`",
-                           s->id);
+                           shell_word(s->id).text);
     /* The reload may have brought another slice. */
     if (!unit_cgroup_hold(d, s, CGROUP_OF_UNIT) ||
         (service_needs_undo(s) && !holds_take(d->holds, &undo)))
@@ -304,7 +306,7 @@ static enum driver_outcome fail_start(struct driver *d, const struct service *s)
     else if (strcmp(manager.job_result, "canceled") == 0)
         why = "it was stopped outside of the cluster";
     return driver_fail(ERROR_RESOURCE_FAILED, "%s did not start: %s; see `journalctl -u %s`", s->id,
-                       why, s->id);
+                       why, shell_word(s->id).text);
 }
 
 /* If the unit is up or starting already, systemd merges the job, and nothing starts twice. */
@@ -464,7 +466,8 @@ static enum driver_outcome report_stop(struct driver *d, const struct service *s
         return driver_deviate(ERROR_PROCESS_ABORTED, "its stop was cut short: %s", end);
     if (s->exec_stop.failed)
         return driver_deviate(ERROR_RESOURCE_FAILED,
-                              "its ExecStop has failed: %s; see `journalctl -u %s`", end, s->id);
+                              "its ExecStop has failed: %s; see `journalctl -u %s`", end,
+                              shell_word(s->id).text);
     return driver_say(DRIVER_DONE, 0, "stopped: %s", end);
 }
 
@@ -491,7 +494,7 @@ static enum driver_outcome undo(struct driver *d, bool patient)
         const char *text = arena_printf(&d->call,
                                         "the stop of %s has failed (result %s): undo its start by "
                                         "hand, then run `systemctl reset-failed %s`",
-                                        s.id, s.result, s.id);
+                                        s.id, s.result, shell_word(s.id).text);
 
         snprintf(manager.error, sizeof manager.error, "%s", text);
         return driver_fail(ERROR_RESOURCE_FAILED, "%s", text);

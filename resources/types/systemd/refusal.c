@@ -4,6 +4,7 @@
 #include <unistd.h>
 
 #include "base/error.h"
+#include "base/shell_word.h"
 #include "resources/types/systemd/gate.h"
 #include "resources/types/systemd/handover.h"
 
@@ -91,9 +92,10 @@ static enum driver_outcome refuse_unloaded(const struct service *s, enum driver_
         return driver_say(here, ERROR_FILE_NOT_FOUND,
                           "this node has no unit %s: install it, or correct ServiceName", s->id);
     if (strcmp(s->load_state, "masked") == 0)
-        return driver_say(here, code, "%s is masked: run `systemctl unmask %s`", s->id, s->id);
+        return driver_say(here, code, "%s is masked: run `systemctl unmask %s`", s->id,
+                          shell_word(s->id).text);
     return driver_say(here, code, "systemd cannot load %s (%s): see `systemctl status %s`", s->id,
-                      s->load_state, s->id);
+                      s->load_state, shell_word(s->id).text);
 }
 
 static enum driver_outcome check_starter(const struct service *s, struct starter starter,
@@ -103,13 +105,13 @@ static enum driver_outcome check_starter(const struct service *s, struct starter
         return driver_say(here, code,
                           "after a boot %s would run beside the cluster's copy, because %s is "
                           "enabled: run `systemctl disable --now %s` on every node",
-                          s->id, starter.unit, starter.unit);
+                          s->id, starter.unit, shell_word(starter.unit).text);
     if (starter.unit != NULL)
         return driver_say(here, code,
                           "after a boot %s would run beside the cluster's copy, because %s pulls "
                           "it in: see `systemctl list-dependencies --reverse --all %s`, and remove "
                           "that link on every node",
-                          s->id, starter.unit, s->id);
+                          s->id, starter.unit, shell_word(s->id).text);
     return DRIVER_DONE;
 }
 

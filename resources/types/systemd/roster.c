@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "net/msgpack.h"
+#include "resources/types/systemd/given.h"
 
 enum { ANSWER_S = 3, PAGE_ITEMS = 200, PIECE_BYTES = 65536, ANSWER_BYTES_MAX = 64 << 20 };
 
@@ -132,7 +133,7 @@ const struct value *roster_find(const struct roster *r, const char *name)
 static bool names_unit(const struct type *type, const struct value *properties,
                        const struct service *unit, struct arena *a)
 {
-    const char *given = service_full_name(type_get_text(type, properties, "ServiceName", a), a);
+    const char *given = given_unit_name(type_get_text(type, properties, "ServiceName", a), a);
 
     for (const char **name = unit->names; *name != NULL; name++)
         if (strcmp(*name, given) == 0)

@@ -55,17 +55,6 @@ static const struct field {
     {NULL, NULL, 0},
 };
 
-const char *service_full_name(const char *name, struct arena *a)
-{
-    static const char endings[] = " .service .socket .target .device .mount .automount .swap "
-                                  ".timer .path .slice .scope ";
-    const char *dot = strrchr(name, '.');
-
-    if (dot != NULL && strstr(endings, arena_printf(a, " %s ", dot)) != NULL)
-        return name;
-    return arena_printf(a, "%s.service", name);
-}
-
 bool service_is_named(const char *name, const char *ending)
 {
     const char *dot = strrchr(name, '.');

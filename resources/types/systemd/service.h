@@ -28,8 +28,6 @@ struct service {
     struct service_commands exec_stop, exec_stop_post;
 };
 
-/* Get `name` with its ending, as systemctl would complete it. */
-const char *service_full_name(const char *name, struct arena *a);
 /* Return whether a unit's name has an ending such as ".scope". */
 bool service_is_named(const char *name, const char *ending);
 
