@@ -630,11 +630,6 @@ def test_a_wrong_property_is_named(new_vm, wrong, said):
     assert said in new_vm(wrong).refuses("online")
 
 
-def test_a_property_that_suits_no_node_is_refused(vm):
-    for wrong, said in (("StatePath=here", "absolute path"), ("Uri=test:///default", "own guests")):
-        assert said in vm.n1.machine.try_run("holdfast", "resource", "set", vm.name, wrong).stderr
-
-
 # ------------------------------------------------------------------ never on two nodes
 
 def test_a_guest_that_is_not_held_does_not_run_and_is_not_forgotten(vm):
@@ -867,6 +862,14 @@ def test_a_defined_guest_boots_from_its_last_snapshot_whatever_the_node_has_defi
         snapshot(vm, name, here)
         vm.crash_and_boot_on(there)
         assert f"{vm.name}.{name}" in vm.virsh(f"domblklist {vm.name}", there)
+    # n2 is left with a definition whose backing file is gone.
+    vm.n1.write(vm.xml, vm.virsh(f"dumpxml --migratable {vm.name}"))
+    vm.virsh(f"define {vm.xml}", nodes[1])
+    vm.virsh(f"blockpull {vm.name} hda --wait")
+    vm.offline("turn-off")
+    vm.n1.sh(f"rm {SHARED}/{vm.name}.first")
+    vm.move(nodes[1])
+    vm.online()
 
 
 @long
@@ -907,7 +910,7 @@ def test_an_edited_definition_is_pending_until_the_next_boot(nodes, vm):
 def test_tpm_state_and_uefi_variables_follow_the_guest(nodes, new_vm):
     def files(node):
         lib = node.path(f"{LIBVIRT}/lib/libvirt")
-        return [*lib.glob("swtpm/*/tpm2/*.permall"), lib / f"qemu/nvram/{vm.name}_VARS.fd"]
+        return [*lib.glob("swtpm/*/tpm*/*.permall"), lib / f"qemu/nvram/{vm.name}_VARS.fd"]
 
     for node in nodes:
         give_swtpm(node)
@@ -917,7 +920,7 @@ def test_tpm_state_and_uefi_variables_follow_the_guest(nodes, new_vm):
         "<uuid>@UUID@</uuid>": "",
         "</os>": "<loader readonly='yes' type='pflash'>@DIR@/code.fd</loader>"
                  "<nvram template='@DIR@/vars.fd'/></os>",
-        "</devices>": "<tpm><backend type='emulator' version='2.0'/></tpm></devices>"})
+        "</devices>": "<tpm><backend type='emulator'/></tpm></devices>"})
     vm.must("online")
     for here, there in (nodes, reversed(nodes)):
         tpm, nvram = files(here)

@@ -2,6 +2,7 @@
 
 #include <strings.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #define NO_SOURCE "no source"
 
@@ -124,11 +125,26 @@ static bool is_out_of_date(const struct devices *d, const struct xml *entry)
         lists(entry, "known-in", d->place))
         return false;
     /* A CD image that only the former node has must not prevent a failover. */
-    if (stat(path, &of_now) != 0)
+    if (access(path, F_OK) != 0)
         return path[0] == '\0' || xml_find(now, "readonly") == NULL;
     /* If the unrecorded run has written to the base, the overlay no longer fits it. */
-    return !d->has_gap || stat(devices_disk_path(defined), &of_defined) != 0 ||
+    return !d->has_gap || stat(path, &of_now) != 0 ||
+           stat(devices_disk_path(defined), &of_defined) != 0 ||
            of_defined.st_mtime <= of_now.st_mtime;
+}
+
+/* Return whether a defined disk names a backing file that a block job has since merged away. */
+static bool has_old_chain(const struct xml *defined, const struct xml *entry)
+{
+    const struct xml *now = first_in(entry, "now");
+
+    if (!agree(defined, now))
+        return false;
+    while (defined != NULL && agree(defined, now)) {
+        defined = xml_find(defined, "backingStore");
+        now = xml_find(now, "backingStore");
+    }
+    return xml_find(defined, "source") != NULL && lists(entry, "former", source_of(defined));
 }
 
 /* The other settings of the disk stay as they are defined. */
@@ -181,6 +197,8 @@ struct xml *devices_apply(const struct devices *d, const char **ret_changes)
         const struct xml *now = first_in(entry, "now");
         struct xml *defined = defined_in(domain, entry);
 
+        if (has_old_chain(defined, entry)) /* libvirt then reads the chain from the images. */
+            xml_remove_all(defined, "backingStore");
         if (devices == NULL || !is_out_of_date(d, entry))
             continue;
         if (now != NULL && defined != NULL && strcmp(now->name, "disk") == 0) {

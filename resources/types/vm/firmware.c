@@ -8,6 +8,9 @@
 
 #include "resources/types/vm/file.h"
 
+#define TPM_1_FILE "tpm-00.permall"
+#define TPM_2_FILE "tpm2-00.permall"
+
 const char *firmware_key(enum firmware_part part)
 {
     return part == FIRMWARE_TPM ? KEPT_TPM : KEPT_NVRAM;
@@ -45,7 +48,7 @@ static const char *tpm_path(const struct xml *domain)
 {
     const struct xml *emulator = emulator_of(domain), *source = xml_find(emulator, "source");
     bool is_old = xml_is(emulator, "version", "1.2");
-    const char *file = is_old ? "tpm-00.permall" : "tpm2-00.permall";
+    const char *file = is_old ? TPM_1_FILE : TPM_2_FILE;
 
     if (emulator == NULL || xml_find(domain, "uuid") == NULL)
         return "";
@@ -66,13 +69,18 @@ const char *firmware_path(const struct xml *domain, enum firmware_part part)
     return source != NULL ? xml_get(source, "file") : xml_text(nvram);
 }
 
-void firmware_make_persistent(struct xml *domain, const char *uuid)
+void firmware_make_persistent(struct xml *domain, const struct xml *record)
 {
+    const char *uuid = xml_get(record, "uuid"), *last = basename(xml_get(record, KEPT_TPM));
     struct xml *emulator = emulator_of(domain);
 
     if (emulator == NULL)
         return;
     xml_set(emulator, "persistent_state", "yes");
+    /* The default depends on the model, and on the version of libvirt. */
+    if (xml_is(emulator, "version", "") && last[0] != '\0' &&
+        !xml_is(xml_find(emulator, "source"), "type", "file"))
+        xml_set(emulator, "version", strcmp(last, TPM_1_FILE) == 0 ? "1.2" : "2.0");
     if (xml_find(domain, "uuid") == NULL && uuid[0] != '\0')
         xml_add(domain, "uuid")->text = uuid;
 }

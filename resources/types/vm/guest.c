@@ -11,6 +11,7 @@
 #include "base/error.h"
 #include "resources/driver/claim.h"
 #include "resources/types/vm/file.h"
+#include "resources/types/vm/given.h"
 #include "resources/types/vm/watch.h"
 #include "resources/types/vm/xml.h"
 
@@ -46,17 +47,13 @@ static void watch(struct guest *g)
     driver_tell_pid(g->qemu.hold.process.pid);
 }
 
-static bool is_local(const char *uri)
-{
-    return strncmp(uri, "qemu:///system", 14) == 0 || strncmp(uri, "qemu+unix:///system", 19) == 0;
-}
-
 void guest_init(struct guest *g, struct driver *d)
 {
     const char *uri = guest_expand(driver_text(d, "Uri"), d->node, "", &d->arena);
+    bool is_local = given_local_uri_fault(uri, &d->arena) == NULL;
     struct hold hold;
 
-    *g = (struct guest){.driver = d, .uri = is_local(uri) ? uri : NULL, .qemu.fd = -1};
+    *g = (struct guest){.driver = d, .uri = is_local ? uri : NULL, .qemu.fd = -1};
     g->is_from_file = driver_text(d, "Domain")[0] == '/';
     if (g->uri == NULL)
         return;
@@ -146,7 +143,7 @@ enum driver_outcome guest_identify(struct guest *g)
         return DRIVER_DONE;
     if (given[0] == '/')
         return read_xml(g, given);
-    if (strchr(given, '/') != NULL)
+    if (given_domain_fault(given, &d->call) != NULL)
         return driver_say(DRIVER_NOWHERE, ERROR_CLUSTER_RESOURCE_CONFIGURATION_ERROR,
                           "Domain must be a name, a UUID or an absolute path, not %s", given);
     if (is_uuid(given) && !guest_look_up(g, error))

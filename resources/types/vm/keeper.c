@@ -44,6 +44,8 @@ static struct keeper {
     struct findings found;
     uint64_t look_ms, status_version;
     uint64_t stored[FIRMWARE_PARTS], retry_ms[FIRMWARE_PARTS]; /* `stored`: file_version() */
+    /* A write may leave the file's time as it is, so each version is copied in two steps. */
+    bool is_settled[FIRMWARE_PARTS];
     int store_error[FIRMWARE_PARTS];
 } keeper;
 
@@ -188,10 +190,11 @@ static void store(struct keeper *k, enum firmware_part part, bool is_asked, stru
     /* libvirt removes the TPM of a guest that it has started without persistent_state. */
     if (path == NULL || (version == 0 && k->stored[part] != 0))
         return;
-    if (!is_asked &&
-        ((version != 0 && version == k->stored[part]) || clock_boot_ms() < k->retry_ms[part]))
+    if (!is_asked && ((k->is_settled[part] && version == k->stored[part]) ||
+                      clock_boot_ms() < k->retry_ms[part]))
         return;
     if (firmware_store(part, path, k->kept, a)) {
+        k->is_settled[part] = k->stored[part] == version;
         k->stored[part] = version;
         k->store_error[part] = 0;
     } else if (errno != EAGAIN) {

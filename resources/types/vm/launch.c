@@ -149,7 +149,7 @@ static enum driver_outcome create(const struct launch *l, struct xml *domain, co
     char error[CONNECTION_ERROR_BYTES];
     enum transfer_result result;
 
-    firmware_make_persistent(domain, xml_get(l->devices.record, "uuid"));
+    firmware_make_persistent(domain, l->devices.record);
     if (restore_firmware(l, domain, &owner) != DRIVER_DONE)
         return DRIVER_NOT_HERE;
     unfixed = xml_print(domain);

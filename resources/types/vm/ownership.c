@@ -1,5 +1,6 @@
 #include "resources/types/vm/ownership.h"
 
+#include <fcntl.h>
 #include <pwd.h>
 #include <stdlib.h>
 #include <sys/stat.h>
@@ -83,11 +84,14 @@ bool ownership_is_fixed(const struct xml *disk)
 
 bool ownership_grant(const struct ownership *o, const char *path)
 {
+    /* Not stat(): to get the file's times, NFS first writes all of its dirty pages. */
+    const unsigned wanted = STATX_TYPE | STATX_MODE | STATX_UID | STATX_GID;
+    struct statx x;
     struct stat s;
 
-    if (o->user == 0 || stat(path, &s) != 0 || !S_ISREG(s.st_mode))
+    if (o->user == 0 || statx(AT_FDCWD, path, 0, wanted, &x) != 0 || !S_ISREG(x.stx_mode))
         return false;
-    if (s.st_uid == o->user || (s.st_mode & (s.st_gid == o->group ? S_IWGRP : S_IWOTH)) != 0)
+    if (x.stx_uid == o->user || (x.stx_mode & (x.stx_gid == o->group ? S_IWGRP : S_IWOTH)) != 0)
         return true;
     /* A guest's user that has replaced its file by a link must not get the link's target. */
     if (lstat(path, &s) != 0 || (S_ISLNK(s.st_mode) && s.st_uid != 0) ||
