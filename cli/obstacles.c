@@ -52,8 +52,10 @@ const char *obstacles_refusal_remedy(struct arena *a, const char *group, const c
                         resource, nodes, group);
 }
 
-/* Find a resource of `group`, which may be NULL, that must not or cannot run on the node. */
-static bool find_in_resources(struct arena *a, const struct value *group, struct obstacle *o)
+/* Find a resource of `group`, which may be NULL, that must not or cannot run on the node.
+ * `refusals`: count a failed start, too. */
+static bool find_in_resources(struct arena *a, const struct value *group, bool refusals,
+                              struct obstacle *o)
 {
     const struct value *resources = value_get_array(group, "resources");
 
@@ -64,7 +66,7 @@ static bool find_in_resources(struct arena *a, const struct value *group, struct
         if (possible != NULL && !value_has_str(possible, o->node)) {
             o->text = arena_printf(a, "is no possible owner of %s", name);
             o->remedy = arena_printf(a, "`holdfast resource owners %s add %s`", name, o->node);
-        } else if (value_has_str(value_get_array(r, "refused"), o->node)) {
+        } else if (refusals && value_has_str(value_get_array(r, "refused"), o->node)) {
             o->text = arena_printf(a, "is where %s could not come online", name);
             o->remedy = obstacles_refusal_remedy(a, text_field(a, group, "name"), name, o->node);
         }
@@ -112,7 +114,9 @@ static void find_by_rehearsal(struct cli *cli, const struct value *group, struct
                                text_field(a, group, "owner"));
     else if (code == ERROR_INVALID_STATE)
         o->text = "has to wait, since the group is busy";
-    else if (code != 0 && code != ERROR_IO_PENDING)
+    /* A refusal comes last: from functional level 4 on it only explains a move that has returned.
+     */
+    else if (!find_in_resources(a, group, true, o) && code != 0 && code != ERROR_IO_PENDING)
         o->text = arena_printf(a, "is refused: %s", text_field(a, reply, "message"));
 }
 
@@ -126,7 +130,7 @@ static struct obstacle find_one(struct cli *cli, const struct value *group,
 
     if (value_is_true(node, "witness"))
         o.text = "is a witness";
-    else if (!find_in_resources(a, group, &o) && !find_in_node(a, node, &o) && group != NULL)
+    else if (!find_in_resources(a, group, false, &o) && !find_in_node(a, node, &o) && group != NULL)
         find_by_rehearsal(cli, group, &o);
     return o;
 }
@@ -215,7 +219,7 @@ bool obstacles_of_target(struct cli *cli, const char *name, const char *node, co
     struct obstacle o = {.node = text_field(&cli->arena, target, "name")};
 
     if (target == NULL ||
-        !find_in_resources(&cli->arena, cli_read_quietly(cli, "group.get", name), &o))
+        !find_in_resources(&cli->arena, cli_read_quietly(cli, "group.get", name), true, &o))
         return false;
     *ret_text = arena_printf(&cli->arena, "%s %s", o.node, o.text);
     *ret_remedy = o.remedy;

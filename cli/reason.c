@@ -134,7 +134,8 @@ const char *text_failovers(struct arena *a, const struct value *group)
 static bool rule_counts(const struct value *candidate)
 {
     static const char *const rules[] = {"anti-affinity", "anti-affinity-rack", "anti-affinity-site",
-                                        "affinity",      "more-loaded",        "less-preferred"};
+                                        "affinity",      "more-loaded",        "less-preferred",
+                                        "more-active"};
 
     for (size_t i = 0; i < sizeof rules / sizeof rules[0]; i++)
         if (value_is_str(value_get(candidate, "rule"), rules[i]))

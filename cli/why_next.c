@@ -81,13 +81,18 @@ static void plan_group(struct story *s)
              delayed ? "its GroupStartDelay is over, and it is started"
                      : "it is its turn among many, and it is started");
     plan_add(s, s->group, "failback_at_ms", "it may go back to a node that it prefers");
+    plan_add(s, s->group, "refusals_until_ms",
+             "nodes where it could not come online no longer come last");
     for (uint32_t i = 0; resources != NULL && i < resources->len; i++) {
         const struct value *r = &resources->items[i];
         const char *name = text_field(s->a, r, "name");
         plan_add(s, r, "restart_at_ms",
                  arena_printf(s->a, "resource %s starts again%s", name, text_try(s->a, r)));
         plan_add(s, r, "retry_at_ms",
-                 arena_printf(s->a, "resource %s is tried again (RetryPeriodOnFailure)", name));
+                 arena_printf(s->a, "resource %s is tried again%s", name,
+                              value_is_true(r, "retry_early")
+                                  ? ", or sooner if a node gets what it lacks"
+                                  : " (RetryPeriodOnFailure)"));
     }
 }
 

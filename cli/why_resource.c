@@ -229,9 +229,25 @@ static void tell_outcome(const struct story *s, const struct value *r)
                 owner, obstacle, text_obstacle_remedy(s->a, name, owner));
 }
 
+static void tell_refusals(const struct story *s, const struct value *r)
+{
+    const char *refused = text_field(s->a, r, "refused");
+
+    if (!text_is_known(refused))
+        return;
+    fprintf(s->out,
+            "    It cannot come online on %s: its handler said so at its last start there.\n",
+            refused);
+    if (value_number(s->group, "refusals_until_ms") != 0)
+        fputs("    It is still tried there if no other node is left.\n", s->out);
+    fprintf(s->out, "    What helps: %s.\n",
+            obstacles_refusal_remedy(s->a, text_field(s->a, s->group, "name"),
+                                     text_field(s->a, r, "name"), refused));
+}
+
 void why_tell_resource(struct story *s, const struct value *r)
 {
-    const char *failure = text_failure(s->a, r), *refused = text_field(s->a, r, "refused");
+    const char *failure = text_failure(s->a, r);
 
     tell_resource_state(s, r);
     tell_outcome(s, r);
@@ -260,12 +276,7 @@ void why_tell_resource(struct story *s, const struct value *r)
     if (value_has_str(value_get_array(r, "status"), "embedded-failure"))
         fprintf(s->out, "    Something within it failed%s%s.\n", failure[0] == '\0' ? "" : ": ",
                 failure);
-    if (text_is_known(refused))
-        fprintf(s->out,
-                "    It cannot come online on %s: its handler says so.\n    What helps: %s.\n",
-                refused,
-                obstacles_refusal_remedy(s->a, text_field(s->a, s->group, "name"),
-                                         text_field(s->a, r, "name"), refused));
+    tell_refusals(s, r);
     if (text_is_known(text_field(s->a, r, "type_missing_on")))
         fprintf(s->out, "    It does not start on %s: its type %s is not installed there.\n",
                 text_field(s->a, r, "type_missing_on"), text_field(s->a, r, "type"));

@@ -25,6 +25,7 @@
 #include "groupmgr/state/promise.h"
 #include "groupmgr/state/record.h"
 #include "groupmgr/state/refuse.h"
+#include "groupmgr/state/refused_nodes.h"
 #include "groupmgr/state/registry_store.h"
 #include "groupmgr/state/session.h"
 
@@ -61,6 +62,9 @@ static void timer_due(struct cluster *c, struct timer *t)
         break;
     case TIMER_RETRY:
         retry_due(c, t->record);
+        break;
+    case TIMER_REFUSALS:
+        refusals_expire(c, t->record);
         break;
     default:
         assert(false); /* No other kind is ever set. */

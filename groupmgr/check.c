@@ -223,6 +223,7 @@ static const char *resource_fault(const struct cluster *c, const struct resource
          ((res->state == RESOURCE_FAILED || c->level < RETRY_FAILED_LEVEL) &&
           r->plan == PLAN_NONE && res->restart_at_ms == 0));
     MUST((res->retry_at_ms != 0) == (r->retry.slot != 0));
+    MUST(c->level >= EARLY_RETRY_LEVEL || (!res->retry_early && !r->start_failed));
     MUST(!res->embedded_failure || res->state == RESOURCE_ONLINE);
     for (unsigned i = 1; i < res->refused_count; i++)
         MUST(res->refused[i - 1] < res->refused[i]);
@@ -303,6 +304,9 @@ static const char *owner_fault(const struct cluster *c, const struct group_recor
 static const char *tried_fault(const struct cluster *c, const struct group *g)
 {
     MUST(g->tried_ms <= c->now_ms);
+    MUST(g->tried_outdated <= g->tried_count);
+    MUST((g->refusals_until_ms != 0) == (group_record(g)->refusals.slot != 0));
+    MUST(c->level >= EARLY_RETRY_LEVEL || (g->tried_outdated == 0 && g->refusals_until_ms == 0));
     for (unsigned i = 0; i < g->tried_count; i++) {
         MUST(find_node(c, g->tried[i]) != NULL);
         for (unsigned j = 0; j < i; j++)

@@ -226,6 +226,7 @@ enum cause {
     CAUSE_INVITATION_REVOKED,
     CAUSE_LINK_CHANGED,  /* A node reports that an adapter has got or lost its link. */
     CAUSE_RULES_CUT_OFF, /* The rules did not come to an end: a fault in Holdfast. */
+    CAUSE_EARLY_RETRY,   /* Tried again before RetryPeriodOnFailure is over: rules/retry.h. */
     CAUSE_COUNT
 };
 /* True if `cause` says why a node lost its lease. */
@@ -334,7 +335,7 @@ enum placement_rule {
     PLACEMENT_BEING_FENCED,
     PLACEMENT_OWNER_NOT_FENCED,   /* The group's owner may still run it. */
     PLACEMENT_NOT_POSSIBLE_OWNER, /* Not a possible owner of some resource. */
-    PLACEMENT_REFUSED_BY_HANDLER, /* A resource cannot come online there. */
+    PLACEMENT_REFUSED_BY_HANDLER, /* A resource could not come online there: refused_nodes.h. */
     PLACEMENT_LEFT_BEHIND,        /* The node that the group is to leave. */
     PLACEMENT_ANTI_AFFINITY_ENFORCED,
     PLACEMENT_CAPACITY, /* No room for one of the group's needs. */
@@ -361,6 +362,8 @@ enum placement_rule {
     /* Possible, but another was better. Compared between PLACEMENT_NOT_TARGET and
      * PLACEMENT_FAILED_THERE. */
     PLACEMENT_LINK_FAILED, /* The node's interface for an address of the group is Failed. */
+    /* Possible, but another was better. Overrules PLACEMENT_MORE_LOADED. */
+    PLACEMENT_MORE_ACTIVE, /* More groups that run or are wanted online (value). */
     PLACEMENT_RULE_COUNT
 };
 const char *placement_rule_name(enum placement_rule r); /* "anti-affinity" */

@@ -260,6 +260,7 @@ struct group {
     uint64_t failovers_since_ms;
     uint32_t *tried; /* Nodes on which it failed lately, the latest at the end: tried_nodes.h. */
     unsigned tried_count;
+    unsigned tried_outdated; /* How many of the first of these failures may have passed. */
     uint64_t tried_ms;     /* Stamp of the last of these failures. */
     bool preempted;        /* Taken offline for a group of higher priority. */
     uint32_t drained_from; /* Node that a drain moved it from. It may return there. Else 0. */
@@ -270,6 +271,8 @@ struct group {
     uint32_t turn_ms; /* The last part of the wait for `rescue_at_ms`, needed because groups are
                        * placed a few at a time (rescue.c); GROUP_TURN_ONLY: the whole wait. */
     uint64_t failback_at_ms; /* Stamp of its failback to a preferred owner; 0: none. */
+    /* Stamp at which the `refused` nodes of its resources are forgotten; 0: not planned. */
+    uint64_t refusals_until_ms;
     /* The owner is down and may still be ending resources of the group for `ending_ms` after its
      * lease (terminate_budget.h); 0: it is not. `ending_resource` is the id of the resource with
      * that TerminateBudget. `ending_since_ms` is the stamp at which the owner was declared down. */
@@ -358,6 +361,7 @@ struct resource {
     uint64_t restarts_since_ms;
     uint64_t restart_at_ms; /* Stamp of the next restart; 0: not planned. */
     uint64_t retry_at_ms;   /* Stamp of the retry (RetryPeriodOnFailure); 0: not planned. */
+    bool retry_early;       /* That retry is an early one: rules/retry.h. */
 };
 
 /* Duties of the owner towards a resource, by the state of the resource.

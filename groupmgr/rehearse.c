@@ -4,12 +4,15 @@
 
 #include "base/error.h"
 #include "base/memory.h"
+#include "groupmgr/state/network.h"
+#include "groupmgr/state/predicates.h"
 
 /* A rehearsal under way. */
 struct play {
     struct cluster *cluster;
     const struct rehearsal *how;
     uint64_t began_ms, now_ms;
+    uint64_t skipped_ms; /* Stamp of the first early retry that was left out; 0: none. */
     unsigned commands;
     /* Ids of resources whose handlers may have something to report; first in, first out. */
     uint64_t *queue;
@@ -70,6 +73,20 @@ static bool handler_report(const struct resource *r, struct report *ret)
     return r->state != RESOURCE_ONLINE;
 }
 
+/* Get what the state itself knows against a start of `r` on `n`; NULL: nothing. */
+static const char *known_lack(const struct cluster *c, const struct resource *r,
+                              const struct node *n)
+{
+    const struct net_interface *on = resource_interface(r, n);
+
+    if (c->level < EARLY_RETRY_LEVEL)
+        return NULL;
+    if (on != NULL && on->state == INTERFACE_FAILED)
+        return "its interface has no link";
+    return is_among(n->id, r->refused, r->refused_count) ? "its last start on this node has failed"
+                                                         : NULL;
+}
+
 static void play_resource(struct play *p, uint64_t id)
 {
     const struct resource *r = cluster_resource(p->cluster, id);
@@ -86,6 +103,9 @@ static void play_resource(struct play *p, uint64_t id)
     }
     if (report.event == REPORT_ONLINE && p->how->lack != NULL &&
         (report.text = p->how->lack(r, p->how->data)) != NULL)
+        report.event = REPORT_CANNOT_ONLINE_HERE;
+    if (report.event == REPORT_ONLINE && !p->how->hopeful &&
+        (report.text = known_lack(p->cluster, r, owner)) != NULL)
         report.event = REPORT_CANNOT_ONLINE_HERE;
     play_apply(p,
                &(struct command){.kind = COMMAND_REPORT,
@@ -151,6 +171,23 @@ static uint64_t next_due(const struct play *p, struct command *ret)
     return due_ms;
 }
 
+/* Drop the next timers that only guess that a cause has passed. A rehearsal cannot know that, and
+ * its ideal handlers would let every early retry succeed. */
+static void guesses_skip(struct play *p)
+{
+    struct timer *t;
+
+    while ((t = timer_first(p->cluster)) != NULL && *t->at_ms - p->began_ms <= p->how->horizon_ms) {
+        bool is_early = t->kind == TIMER_RETRY && ((const struct resource *)t->record)->retry_early;
+
+        if (!is_early && t->kind != TIMER_REFUSALS)
+            return;
+        if (is_early && p->skipped_ms == 0)
+            p->skipped_ms = *t->at_ms;
+        timer_set(p->cluster, t, 0);
+    }
+}
+
 /* Jump to the next deadline and apply its command; false if there is none before the horizon. */
 static bool play_on(struct play *p)
 {
@@ -182,6 +219,10 @@ static struct rehearsal_result play_end(const struct play *p)
     }
     if (p->first < p->end || result.next_ms <= p->how->horizon_ms)
         result.end = REHEARSAL_LIMIT;
+    if (result.end != REHEARSAL_LIMIT && p->skipped_ms != 0) {
+        result.next_ms = p->skipped_ms - p->began_ms;
+        result.end = REHEARSAL_HORIZON;
+    }
     return result;
 }
 
@@ -202,6 +243,8 @@ struct rehearsal_result rehearse(struct cluster *copy, const struct rehearsal *h
     }
     do {
         play_now(&p);
+        if (!how->hopeful)
+            guesses_skip(&p);
     } while (p.commands < how->commands_max && play_on(&p));
     result = play_end(&p);
     free(p.queue);

@@ -17,6 +17,9 @@ enum {
 struct rehearsal {
     uint64_t horizon_ms;   /* Measured in the copy's time, starting at its last stamp. */
     unsigned commands_max; /* Limit on applied commands of all kinds: bounds the work. */
+    /* A rehearsal assumes that what is known to be wrong stays so: a start fails on a refused node
+     * or without its link, and early retries are left out. `hopeful` switches that off. */
+    bool hopeful;
     /* Called for each change, `after_ms` after the beginning; `e` is borrowed. May be NULL. */
     void (*changed)(const struct event *e, uint64_t after_ms, void *data);
     /* Called before each of the given commands is applied: a code other than 0 refuses it, as the
@@ -34,7 +37,7 @@ struct rehearsal {
 
 enum rehearsal_end {
     REHEARSAL_SETTLED, /* No change is under way, and none falls due by itself. */
-    REHEARSAL_HORIZON, /* Something falls due beyond the horizon. */
+    REHEARSAL_HORIZON, /* Something falls due beyond the horizon, or an early retry does. */
     REHEARSAL_LIMIT,   /* Stopped at `commands_max`, with more to do. */
 };
 const char *rehearsal_end_name(enum rehearsal_end end); /* "settled" */

@@ -221,8 +221,9 @@ static void on_group_event(struct metrics *m, const struct cluster *c, const str
 
 static void on_resource_event(struct metrics *m, const struct event *e, bool live)
 {
-    bool restarts = live && e->to == RESOURCE_ONLINE_PENDING && e->from != e->to &&
-                    (e->cause == CAUSE_RESTART || e->cause == CAUSE_RETRY);
+    bool restarts =
+        live && e->to == RESOURCE_ONLINE_PENDING && e->from != e->to &&
+        (e->cause == CAUSE_RESTART || e->cause == CAUSE_RETRY || e->cause == CAUSE_EARLY_RETRY);
     struct resource_counts *r;
 
     if (!restarts && e->cause != CAUSE_DELETED)

@@ -1,10 +1,11 @@
-/* A node says which interfaces it has now. Networks come and go with them. No group moves because
- * of it: a resource that needs a link finds out by itself that the link is gone. */
+/* A node says which interfaces it has now. Networks come and go with them. A lost link moves no
+ * group: a resource that needs the link finds out by itself. A new link brings retries forward. */
 #include <stdio.h>
 #include <string.h>
 
 #include "groupmgr/commands/handlers.h"
 #include "groupmgr/commands/node_life.h"
+#include "groupmgr/rules/retry.h"
 #include "groupmgr/state/network.h"
 #include "groupmgr/state/refuse.h"
 
@@ -98,11 +99,14 @@ uint32_t apply_node_interfaces(struct cluster *c, const struct command *cmd, str
     }
     for (unsigned k = 0; k < list->count; k++) {
         unsigned at = position_of(&n->node, &list->items[k]);
+        bool was_up = at < n->node.interface_count && n->node.interfaces[at]->state == INTERFACE_UP;
 
         if (at < n->node.interface_count)
             interface_update(c, n->node.interfaces[at], &list->items[k]);
         else
             interface_add(c, n, &list->items[k]);
+        if (!was_up && n->node.interfaces[at]->state == INTERFACE_UP)
+            retries_on_link(c, n, n->node.interfaces[at]);
     }
     /* Settle the networks last: one whose address has only gone to another adapter stays. */
     for (unsigned k = 0; k < n->node.interface_count; k++)

@@ -116,7 +116,7 @@ uint32_t apply_group_online(struct cluster *c, const struct command *cmd, struct
     uint32_t code = call_check(c, cmd, ONLINE_FLAGS, reply, &g);
 
     if (code == 0)
-        code = group_idle_check(g, reply);
+        code = group_operable_check(g, reply);
     if (code == 0)
         code = online_host(c, g, cmd, reply, &d);
     /* If no node has room, the group waits for it. But if the client named a node, the call is
@@ -156,7 +156,7 @@ uint32_t apply_group_offline(struct cluster *c, const struct command *cmd, struc
     bool was_online;
 
     if (code == 0)
-        code = group_idle_check(g, reply);
+        code = group_operable_check(g, reply);
     if (code == 0)
         code = lock_check(g, cmd, reply);
     if (code != 0)
@@ -253,7 +253,7 @@ static uint32_t move_check(struct cluster *c, struct group_record *g, const stru
                            struct reply *reply, struct decision *ret)
 {
     struct reply busy_reply = *reply;
-    uint32_t busy = group_idle_check(g, &busy_reply);
+    uint32_t busy = group_operable_check(g, &busy_reply);
     uint32_t code;
 
     if (busy != 0 && (cmd->operate.flags & GROUP_MOVE_QUEUE_ENABLED) == 0) {

@@ -83,6 +83,7 @@ static void plan_online(struct cluster *c, struct resource_record *r, bool persi
     if (r->resource.state != RESOURCE_ONLINE) {
         r->resource.restarts = 0;
         r->resource.restarts_since_ms = 0;
+        r->retry_waited_ms = 0;
         refusals_clear(c, r);
         timer_set(c, &r->restart, 0);
         plan_set(c, r, PLAN_START, CAUSE_REQUESTED_ONLINE);
@@ -113,7 +114,7 @@ uint32_t apply_resource_online(struct cluster *c, const struct command *cmd, str
     if (code != 0)
         return code;
     g = group_record(r->resource.group);
-    code = group_idle_check(g, reply);
+    code = group_operable_check(g, reply);
     if (code == 0)
         code = online_host(c, g, cmd, reply, &d);
     if (code != 0)
@@ -179,7 +180,7 @@ uint32_t apply_resource_offline(struct cluster *c, const struct command *cmd, st
     g = group_record(r->resource.group);
     /* Terminating is the last resort when something hangs, so an operation under way
      * does not prevent it. */
-    code = terminate ? 0 : group_idle_check(g, reply);
+    code = terminate ? 0 : group_operable_check(g, reply);
     if (code != 0)
         return code;
     c->visit++;
@@ -207,7 +208,7 @@ uint32_t apply_resource_restart(struct cluster *c, const struct command *cmd, st
     if (code != 0)
         return code;
     g = group_record(r->resource.group);
-    code = group_idle_check(g, reply);
+    code = group_operable_check(g, reply);
     if (code != 0)
         return code;
     if (r->resource.state != RESOURCE_ONLINE)

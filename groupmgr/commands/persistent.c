@@ -55,6 +55,7 @@ static void finish(struct cluster *c, struct group_record *g)
     if (!group_is_wanted(g) && !group_runs(g))
         room_need_less(c, g);
     preempted_update(c, g);
+    account_follow_wanted(g);
     digest_touch(c, &g->tracked);
 }
 

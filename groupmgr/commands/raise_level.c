@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "groupmgr/commands/handlers.h"
+#include "groupmgr/rules/retry.h"
 #include "groupmgr/state/changed.h"
 #include "groupmgr/state/digest.h"
 #include "groupmgr/state/event.h"
@@ -46,6 +47,7 @@ static uint32_t refuse_for_nodes(const struct cluster *c, uint32_t level, struct
  * properties would not be accepted. */
 void level_enter(struct cluster *c, uint32_t level)
 {
+    bool retries_change = c->level < EARLY_RETRY_LEVEL && level >= EARLY_RETRY_LEVEL;
     struct group_record *g;
 
     assert(level > c->level);
@@ -73,6 +75,8 @@ void level_enter(struct cluster *c, uint32_t level)
             timer_set(c, &r->retry, 0);
         digest_touch(c, &r->tracked); /* Levels differ in how the digest is made. */
     }
+    if (retries_change)
+        retries_migrate(c);
 }
 
 /* Raise the functional level. `level` 0: the highest that all nodes know. */

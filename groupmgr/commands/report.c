@@ -2,7 +2,8 @@
  *
  * A report counts only if it comes from the present life of the node that owns the group, and
  * speaks of the present life of the resource. All others are out of date and ignored without an
- * error: monitors repeat a report until it is applied. */
+ * error: monitors repeat a report until it is applied. Only REPORT_STARTABLE may come from any
+ * node. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -11,6 +12,7 @@
 #include "groupmgr/rules/call_outcome.h"
 #include "groupmgr/rules/failure.h"
 #include "groupmgr/rules/outcome.h"
+#include "groupmgr/rules/retry.h"
 #include "groupmgr/state/digest.h"
 #include "groupmgr/state/level.h"
 #include "groupmgr/state/predicates.h"
@@ -192,8 +194,10 @@ uint32_t apply_report(struct cluster *c, const struct command *cmd, struct reply
     for (unsigned i = 0; i < cmd->report.reports.count; i++) {
         struct resource_record *r = find_resource(c, cmd->report.reports.items[i].resource);
 
-        if (r != NULL && r->resource.group->owner == n->node.id &&
-            r->resource.operation == cmd->report.reports.items[i].operation)
+        if (r != NULL && cmd->report.reports.items[i].event == REPORT_STARTABLE)
+            retry_on_startable(c, r, n);
+        else if (r != NULL && r->resource.group->owner == n->node.id &&
+                 r->resource.operation == cmd->report.reports.items[i].operation)
             report_count(c, r, &cmd->report.reports.items[i]);
     }
     return 0;

@@ -133,6 +133,12 @@ static bool is_kept_away(const struct cluster *c, const struct group_record *g)
     return c->settings.enforced_anti_affinity != 0 && class_list_others(&g->apart, g, g->owner) > 0;
 }
 
+bool start_has_room(const struct cluster *c, const struct group_record *g)
+{
+    return g->share.at == g->owner ||
+           (need_lacking(g, g->owner) == g->need_count && !is_kept_away(c, g));
+}
+
 bool room_take_for_start(struct cluster *c, struct group_record *g)
 {
     struct question anywhere = {0};

@@ -22,5 +22,7 @@ void start_due(struct cluster *c, struct group_record *g);
  * (queue_put()), and groups of lower priority make room if that helps. When the start's turn comes,
  * target_for_online() chooses the node; if it finds none, `g` keeps waiting. */
 bool room_take_for_start(struct cluster *c, struct group_record *g);
+/* Return whether start_admit() would succeed. */
+bool start_has_room(const struct cluster *c, const struct group_record *g);
 
 #endif

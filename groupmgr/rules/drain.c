@@ -167,13 +167,28 @@ static unsigned drain_moves(const struct node_record *n)
     return moves;
 }
 
+/* Return whether a move of the drain would return to `n` if it failed. A move to a refused node
+ * does so whatever the flags of the drain are. */
+static bool drain_may_get_back(const struct cluster *c, const struct node_record *n)
+{
+    if (drain_lets_remain(n))
+        return true;
+    for (unsigned i = 0; c->level >= EARLY_RETRY_LEVEL && i < n->drained.count; i++) {
+        const struct group_record *g = n->drained.groups[i];
+
+        if (is_drain_move(g, n) &&
+            (g->group.operation.flags & GROUP_MOVE_RETURN_TO_SOURCE_NODE_ON_ERROR) != 0)
+            return true;
+    }
+    return false;
+}
+
 bool drain_is_moving(const struct cluster *c, const struct node_record *n)
 {
-    (void)c;
     for (unsigned i = 0; i < n->group_count; i++)
         if (!group_rests(n->groups[i]))
             return true;
-    return (n->group_count > 0 || drain_lets_remain(n)) && drain_moves(n) > 0;
+    return (n->group_count > 0 || drain_may_get_back(c, n)) && drain_moves(n) > 0;
 }
 
 /* Choose the node that takes `g` from `n`: the target of the drain if it can, else any. */
@@ -253,7 +268,7 @@ static void drain_conclude(struct cluster *c, struct node_record *n, unsigned mo
 {
     /* If groups return to `n` after a failed move, a group counts as gone only when it has arrived
      * at its target. */
-    bool is_empty = n->group_count == 0 && (moves == 0 || !drain_lets_remain(n));
+    bool is_empty = n->group_count == 0 && (moves == 0 || !drain_may_get_back(c, n));
     bool is_over = moves == 0 && stuck > 0 && stuck == n->group_count;
 
     if (is_empty)

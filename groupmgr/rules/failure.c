@@ -7,11 +7,13 @@
 #include "groupmgr/rules/cold_start.h"
 #include "groupmgr/rules/dependency_order.h"
 #include "groupmgr/rules/placement.h"
+#include "groupmgr/rules/retry.h"
 #include "groupmgr/rules/transfer.h"
 #include "groupmgr/state/decision.h"
 #include "groupmgr/state/dependency.h"
 #include "groupmgr/state/digest.h"
 #include "groupmgr/state/level.h"
+#include "groupmgr/state/network.h"
 #include "groupmgr/state/predicates.h"
 #include "groupmgr/state/refused_nodes.h"
 #include "groupmgr/state/transition.h"
@@ -99,6 +101,7 @@ void counters_reset(struct cluster *c, struct group_record *g)
 
         r->resource.restarts = 0;
         r->resource.restarts_since_ms = 0;
+        r->retry_waited_ms = 0;
         refusals_clear(c, r);
         digest_touch(c, &r->tracked);
     }
@@ -133,32 +136,6 @@ static void restart_plan(struct cluster *c, struct resource_record *r)
         plan_set(c, r, PLAN_START, CAUSE_RESTART);
     else
         timer_set_in(c, &r->restart, delay_ms);
-}
-
-/* Return whether `r` must not start where its group is: its possible owners were changed after it
- * had failed there, or the node has lost its type. */
-static bool is_excluded_here(const struct cluster *c, const struct resource_record *r)
-{
-    return c->level >= ABLE_NODES_LEVEL && !resource_may_start_here(r);
-}
-
-/* A retry that can start nothing plans the next one at once. Without a delay that one would be due
- * in the same command, which would never end. */
-enum { EXCLUDED_RETRY_MS_MIN = 1000 };
-
-/* Plan a retry of `r`, because no restart or failover is left. The retry will reset all
- * counters. */
-static void retry_plan(struct cluster *c, struct resource_record *r)
-{
-    const struct resource *res = &r->resource;
-    bool sooner = res->retry_period_ms < res->restart_period_ms;
-    uint32_t delay_ms = sooner ? res->restart_period_ms : res->retry_period_ms;
-
-    assert(res->state == RESOURCE_FAILED && r->plan == PLAN_NONE && res->restart_at_ms == 0);
-    if (delay_ms < EXCLUDED_RETRY_MS_MIN && is_excluded_here(c, r))
-        delay_ms = EXCLUDED_RETRY_MS_MIN;
-    if (res->retry_period_ms != PERIOD_ENDLESS)
-        timer_set_in(c, &r->retry, delay_ms);
 }
 
 /* Record what is done about the failure of `r`, or why nothing is. */
@@ -216,6 +193,37 @@ static enum cause fail_over(struct cluster *c, struct group_record *g)
     return CAUSE_FAILOVER;
 }
 
+/* Return whether something of `g` may run on its owner although the cluster shows it as Failed. */
+static bool may_run_unwatched(const struct group *g)
+{
+    for (unsigned i = 0; i < g->resource_count; i++)
+        if (g->resources[i]->maintenance ||
+            g->resources[i]->why.cause == CAUSE_CANNOT_ONLINE_ANYWHERE)
+            return true;
+    return false;
+}
+
+/* Let an early retry, which cannot start a resource on the owner, go on to another node. The
+ * default FailoverThreshold does not limit that: the growing delay does. */
+static enum cause retry_elsewhere(struct cluster *c, struct group_record *g)
+{
+    struct question q = {.not_this = g->owner, .next = true, .ignore_refusals = true};
+    bool is_counted = g->group.failover_threshold != UINT32_MAX;
+    enum cause otherwise =
+        failover_is_left(c, &g->group) ? CAUSE_NO_OTHER_NODE : CAUSE_FAILOVERS_USED_UP;
+    struct decision d;
+
+    if (may_run_unwatched(&g->group) || placement_choose(c, g, &q, &d) == NULL ||
+        group_lacks_link(&g->group, &d.host->node))
+        return otherwise;
+    if (group_runs(g) && tried_is_known_to_fail(c, &g->group, d.host->node.id))
+        return otherwise;
+    if (is_counted && !failover_take(c, &g->group))
+        return otherwise;
+    failover_begin(c, g, &d);
+    return CAUSE_FAILOVER;
+}
+
 /* Take the group to a node that may own it. This is not counted as a failover, since an
  * administrator has decided it. */
 static enum cause owner_leave(struct cluster *c, struct group_record *g)
@@ -241,8 +249,8 @@ static bool ended_with_lease(const struct cluster *c, const struct resource *res
 }
 
 /* Choose the next step of recovery: restart, failover, nothing. Returns the step that was taken, or
- * the reason why no step was left. */
-static enum cause recovery_choose(struct cluster *c, struct resource_record *r)
+ * the reason why no step was left. `early`: an early retry has failed. */
+static enum cause recovery_choose(struct cluster *c, struct resource_record *r, bool early)
 {
     struct resource *res = &r->resource;
     enum cause cause = res->why.cause; /* The way in which it failed. */
@@ -252,11 +260,11 @@ static enum cause recovery_choose(struct cluster *c, struct resource_record *r)
         return CAUSE_RESTART_ACTION_NONE;
     if (cause == CAUSE_CANNOT_ONLINE_ANYWHERE)
         return cause;
-    if (is_excluded_here(c, r))
+    if (resource_is_excluded_here(r))
         return owner_leave(c, group_record(res->group));
     /* After a lost lease the resource starts as it would after a restart of its node: whatever its
      * RestartAction, and without being counted. */
-    if (lapsed || (cause != CAUSE_CANNOT_ONLINE_HERE && restart_take(c, res))) {
+    if (lapsed || (cause != CAUSE_CANNOT_ONLINE_HERE && !early && restart_take(c, res))) {
         /* If the resource failed in maintenance, other groups may have taken its room by now. */
         if (!start_admit(c, group_record(res->group), CAUSE_RESTART))
             return CAUSE_WAITS_FOR_CAPACITY;
@@ -266,10 +274,12 @@ static enum cause recovery_choose(struct cluster *c, struct resource_record *r)
     tried_add(c, group_record(res->group));
     if (res->restart_action == 1)
         return cause == CAUSE_CANNOT_ONLINE_HERE ? cause : CAUSE_RESTARTS_USED_UP;
+    if (early)
+        return retry_elsewhere(c, group_record(res->group));
     return fail_over(c, group_record(res->group));
 }
 
-static void recover(struct cluster *c, struct resource_record *r)
+static void recover(struct cluster *c, struct resource_record *r, bool early)
 {
     enum cause verdict;
 
@@ -282,7 +292,7 @@ static void recover(struct cluster *c, struct resource_record *r)
         verdict_record(c, r, CAUSE_RETURNED);
         return;
     }
-    verdict = recovery_choose(c, r);
+    verdict = recovery_choose(c, r, early);
     verdict_record(c, r, verdict);
     if (verdict != CAUSE_RESTART && verdict != CAUSE_FAILOVER &&
         verdict != CAUSE_WAITS_FOR_CAPACITY && verdict != CAUSE_RESTART_ACTION_NONE)
@@ -293,8 +303,12 @@ void resource_fails(struct cluster *c, struct resource_record *r, enum cause cau
                     const char *text)
 {
     bool was_to_stop = (r->plan & PLAN_STOP) != 0;
+    bool early = resource_is_retried_early(r);
 
     assert(was_to_stop || r->resource.state != RESOURCE_OFFLINE_PENDING);
+    retry_note_failure(c, r, cause);
+    if (r->resource.state == RESOURCE_ONLINE && !was_to_stop)
+        tried_outdate_all(c, group_record(r->resource.group));
     if (cause == CAUSE_CANNOT_ONLINE_HERE)
         refusal_add(c, r, r->resource.group->owner);
     resource_enter_failed(c, r, cause, code, text);
@@ -309,7 +323,7 @@ void resource_fails(struct cluster *c, struct resource_record *r, enum cause cau
         return;
     }
     dependents_cycle(c, r);
-    recover(c, r);
+    recover(c, r, early);
 }
 
 void resource_recover(struct cluster *c, struct resource_record *r)
@@ -324,7 +338,7 @@ void resource_recover(struct cluster *c, struct resource_record *r)
     if (r->plan != PLAN_NONE || r->resource.restart_at_ms != 0 || operation_is_leaving(g))
         return;
     plan_set(c, r, PLAN_NONE, CAUSE_NONE); /* The resource no longer waits for a provider. */
-    recover(c, r);
+    recover(c, r, false);
 }
 
 static bool waits_for_another_node(const struct resource_record *r)
@@ -345,9 +359,9 @@ static void group_look_elsewhere(struct cluster *c, struct group_record *g)
         struct resource_record *r = resource_record(g->group.resources[i]);
         enum cause verdict;
 
-        if (!waits_for_another_node(r))
+        if (!waits_for_another_node(r) || retry_is_imminent(c, r))
             continue;
-        verdict = is_excluded_here(c, r) ? owner_leave(c, g) : fail_over(c, g);
+        verdict = resource_is_excluded_here(r) ? owner_leave(c, g) : fail_over(c, g);
         if (verdict != CAUSE_FAILOVER)
             return;
         timer_set(c, &r->retry, 0);
@@ -396,7 +410,7 @@ void restart_due(struct cluster *c, struct resource_record *r)
     }
     if (r->resource.maintenance) /* Now in maintenance: it is recovered when maintenance ends. */
         verdict_record(c, r, CAUSE_IN_MAINTENANCE);
-    else if (is_excluded_here(c, r))
+    else if (resource_is_excluded_here(r))
         start_elsewhere(c, r);
     else
         plan_set(c, r, PLAN_START, CAUSE_RESTART);
@@ -415,11 +429,30 @@ static void retry(struct cluster *c, struct resource_record *r)
     r->resource.restarts = 0;
     r->resource.restarts_since_ms = 0;
     refusals_clear(c, r);
-    if (is_excluded_here(c, r))
+    if (resource_is_excluded_here(r))
         start_elsewhere(c, r);
     else if (start_admit(c, g, CAUSE_RETRY))
         plan_set(c, r, PLAN_START, CAUSE_RETRY);
     group_touch(c, g, CAUSE_RETRY);
+}
+
+/* Start a failed resource again, with the counters as they are. If other groups have taken its room
+ * meanwhile, they keep it: this start is likely to fail. */
+static void retry_early(struct cluster *c, struct resource_record *r)
+{
+    struct group_record *g = group_record(r->resource.group);
+
+    if (r->resource.restart_action == 0)
+        return;
+    if (resource_is_excluded_here(r))
+        start_elsewhere(c, r);
+    else if (start_has_room(c, g) && start_admit(c, g, CAUSE_EARLY_RETRY))
+        plan_set(c, r, PLAN_START, CAUSE_EARLY_RETRY);
+    else if (r->resource.restart_action == 2 && retry_elsewhere(c, g) == CAUSE_FAILOVER)
+        verdict_record(c, r, CAUSE_FAILOVER);
+    else
+        retry_plan(c, r);
+    group_touch(c, g, CAUSE_EARLY_RETRY);
 }
 
 /* Do nothing if `r` is no longer wanted, or if its retry was switched off meanwhile. */
@@ -428,14 +461,17 @@ void retry_due(struct cluster *c, struct resource_record *r)
     if (r->resource.state != RESOURCE_FAILED || !resource_is_wanted(r) || r->resource.maintenance ||
         r->resource.retry_period_ms == PERIOD_ENDLESS)
         return;
-    retry(c, r);
+    if (r->resource.retry_early)
+        retry_early(c, r);
+    else
+        retry(c, r);
 }
 
 void failure_look_here(struct cluster *c, struct resource_record *r)
 {
     struct group_record *g = group_record(r->resource.group);
 
-    if (!waits_for_another_node(r) || !node_can_host(g->owner) || is_excluded_here(c, r) ||
+    if (!waits_for_another_node(r) || !node_can_host(g->owner) || resource_is_excluded_here(r) ||
         !group_rests(g) || group_awaits_hold(c, g))
         return;
     timer_set(c, &r->retry, 0);

@@ -8,6 +8,7 @@
 #include "groupmgr/rules/failure.h"
 #include "groupmgr/rules/quarantine.h"
 #include "groupmgr/rules/rescue.h"
+#include "groupmgr/rules/retry.h"
 #include "groupmgr/state/decision.h"
 #include "groupmgr/state/predicates.h"
 #include "groupmgr/state/transition.h"
@@ -62,6 +63,7 @@ void node_hosts(struct cluster *c, struct node_record *n, enum cause cause)
     drains_retry(c);
     queue_wake(c);
     failures_look_elsewhere(c);
+    retries_on_host(c, n, cause);
     if (cause != CAUSE_RESUMED) /* At a resume the operator says which groups come back. */
         failback_consider(c, n);
 }

@@ -9,6 +9,7 @@
 #include "groupmgr/state/level.h"
 #include "groupmgr/state/network.h"
 #include "groupmgr/state/predicates.h"
+#include "groupmgr/state/refused_nodes.h"
 #include "groupmgr/state/transition.h"
 #include "groupmgr/state/tried_nodes.h"
 
@@ -51,16 +52,12 @@ static enum placement_rule state_rule(const struct node_record *n)
     return n->node.log != LOG_CURRENT ? PLACEMENT_LOG_BEHIND : PLACEMENT_CHOSEN;
 }
 
-/* Get the position of the first resource whose handler refused to start it on `n`; resource_count
- * if there is none. */
-static unsigned resource_refused(const struct group *g, const struct node_record *n)
+/* Return whether a refusal excludes `n`, instead of only putting it last: refused_nodes.h. */
+static bool refusal_excludes(const struct judging *j, const struct node_record *n)
 {
-    unsigned i = 0;
-
-    while (i < g->resource_count &&
-           !is_among(n->node.id, g->resources[i]->refused, g->resources[i]->refused_count))
-        i++;
-    return i;
+    return !j->q->ignore_refusals &&
+           (j->c->level < EARLY_RETRY_LEVEL ||
+            (j->q->next && tried_is_known_to_fail(j->c, &j->g->group, n->node.id)));
 }
 
 /* Exclude the node if running the group there would break enforced anti-affinity or exceed its
@@ -108,8 +105,8 @@ static void judge_exclusion(struct judging *j, struct judged *one)
         one->rule = PLACEMENT_TYPE_MISSING;
         return;
     }
-    one->value = resource_refused(g, one->n);
-    if (one->value < g->resource_count && !j->q->ignore_refusals) {
+    one->value = group_first_refusing(g, one->n->node.id);
+    if (one->value < g->resource_count && refusal_excludes(j, one->n)) {
         one->rule = PLACEMENT_REFUSED_BY_HANDLER;
         return;
     }
@@ -164,6 +161,12 @@ static void judge_points(struct judging *j, struct judged *one)
     points[PLACEMENT_ANTI_AFFINITY_SITE] = j->in_site[n->site_slot];
     points[PLACEMENT_AFFINITY] = class_list_others(&j->g->together, j->g, n);
     points[PLACEMENT_MORE_LOADED] = n->group_count + n->arriving;
+    /* An offline group adds to no node's active groups. If those decided its place, all new groups
+     * would go to one node, and start there later. */
+    if (j->c->level >= ACTIVE_LOAD_LEVEL && j->will_run)
+        points[PLACEMENT_MORE_ACTIVE] = n->active + n->arriving - (j->g->active_on == n);
+    points[PLACEMENT_REFUSED_BY_HANDLER] =
+        !j->q->ignore_refusals && group_first_refusing(g, n->node.id) < g->resource_count;
     points[PLACEMENT_HIGHER_ID] = n->node.id;
     /* This excludes no node: the report may be old, and the resource's driver has the last word. */
     points[PLACEMENT_LINK_FAILED] = group_lacks_link(g, &n->node);
@@ -175,21 +178,29 @@ static bool point_is_better(enum placement_rule point, uint32_t a, uint32_t b)
     return point == PLACEMENT_AFFINITY ? a > b : a < b;
 }
 
-/* Get the first point in which two nodes differ. There always is one, since ids differ.
- * PLACEMENT_LINK_FAILED and PLACEMENT_FAILED_THERE are compared second and third, although they are
- * late in the enum. */
+static int point_compare(const struct judged *a, const struct judged *b, enum placement_rule point)
+{
+    return (a->points[point] > b->points[point]) - (a->points[point] < b->points[point]);
+}
+
+/* Get the first point in which two nodes differ. There always is one, since ids differ. The active
+ * groups decide before all groups do, but are named only if they change the result. */
 static enum placement_rule first_difference(const struct judged *a, const struct judged *b)
 {
+    static const enum placement_rule first[] = {PLACEMENT_NOT_TARGET, PLACEMENT_LINK_FAILED,
+                                                PLACEMENT_REFUSED_BY_HANDLER,
+                                                PLACEMENT_FAILED_THERE};
     enum placement_rule point = PLACEMENT_NOT_TARGET;
+    int by_active = point_compare(a, b, PLACEMENT_MORE_ACTIVE);
 
-    if (a->points[point] == b->points[point] &&
-        a->points[PLACEMENT_LINK_FAILED] != b->points[PLACEMENT_LINK_FAILED])
-        return PLACEMENT_LINK_FAILED;
-    if (a->points[point] == b->points[point] &&
-        a->points[PLACEMENT_FAILED_THERE] != b->points[PLACEMENT_FAILED_THERE])
-        return PLACEMENT_FAILED_THERE;
+    for (size_t i = 0; i < sizeof first / sizeof first[0]; i++)
+        if (point_compare(a, b, first[i]) != 0)
+            return first[i];
     while (a->points[point] == b->points[point])
         point++;
+    if (point >= PLACEMENT_MORE_LOADED && by_active != 0 &&
+        by_active != point_compare(a, b, PLACEMENT_MORE_LOADED))
+        return PLACEMENT_MORE_ACTIVE;
     return point;
 }
 
@@ -247,7 +258,7 @@ static void judge_losers(struct judging *j, const struct judged *best)
         if (one->rule != PLACEMENT_CHOSEN || one == best)
             continue;
         one->rule = best != NULL ? first_difference(one, best) : PLACEMENT_NOT_TARGET;
-        if (one->rule == PLACEMENT_NOT_TARGET)
+        if (one->rule == PLACEMENT_NOT_TARGET || one->rule == PLACEMENT_REFUSED_BY_HANDLER)
             continue;
         one->value = one->points[one->rule];
         one->best = best->points[one->rule];

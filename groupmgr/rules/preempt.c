@@ -10,11 +10,13 @@
 #include "groupmgr/state/level.h"
 #include "groupmgr/state/predicates.h"
 #include "groupmgr/state/promise.h"
+#include "groupmgr/state/refused_nodes.h"
 
 /* Victims that would make room on one node. */
 struct sacrifice {
     struct node_record *n;
     struct group_list victims;
+    bool in_doubt; /* Victims would stop for a start that the node has refused. */
     uint64_t priorities;              /* Sum of the victims' priorities. */
     uint64_t lacking[QUANTITIES_MAX]; /* Missing amount of each need. */
 };
@@ -132,6 +134,8 @@ static void sacrifice_find(struct sacrifice *s, const struct group_record *g)
 
 static bool is_cheaper(const struct sacrifice *a, const struct sacrifice *b)
 {
+    if (b->n != NULL && a->in_doubt != b->in_doubt)
+        return b->in_doubt;
     if (b->n == NULL || a->victims.count != b->victims.count)
         return b->n == NULL || a->victims.count < b->victims.count;
     return a->priorities < b->priorities; /* If equal, keep the first: its node has the lower id. */
@@ -162,6 +166,8 @@ static void sacrifice_choose(const struct cluster *c, const struct group_record 
             !lacks_only_room(c, g, c->nodes[i]))
             continue;
         sacrifice_find(&s, g);
+        s.in_doubt = s.victims.count > 0 &&
+                     group_first_refusing(&g->group, s.n->node.id) < g->group.resource_count;
         if (is_cheaper(&s, best)) {
             group_list_release(&best->victims);
             *best = s;

@@ -25,6 +25,7 @@ void group_lose_lives(struct cluster *c, struct group_record *g, enum cause caus
 
         timer_set(c, &r->restart, 0);
         plan_set(c, r, PLAN_NONE, CAUSE_NONE);
+        r->retry_waited_ms = 0;
         /* If the owner only restarted, Failed resources stay Failed: the failure still matters on
          * that node. */
         if (resource_runs(r) ||

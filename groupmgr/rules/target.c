@@ -14,6 +14,18 @@ uint32_t group_idle_check(const struct group_record *g, struct reply *reply)
     return 0;
 }
 
+uint32_t group_operable_check(const struct group_record *g, struct reply *reply)
+{
+    bool is_busy = operation_runs(&g->group.operation);
+
+    for (unsigned i = 0; i < g->group.resource_count && !is_busy; i++) {
+        const struct resource_record *r = resource_record(g->group.resources[i]);
+
+        is_busy = resource_is_pending(r) && !resource_is_retried_early(r);
+    }
+    return is_busy ? group_idle_check(g, reply) : 0;
+}
+
 const struct resource *group_locked(const struct group_record *g)
 {
     for (unsigned i = 0; i < g->group.resource_count; i++)

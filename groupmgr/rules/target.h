@@ -8,6 +8,9 @@
 
 /* Check that nothing is under way in `g`: 0, or ERROR_INVALID_STATE with detail. */
 uint32_t group_idle_check(const struct group_record *g, struct reply *reply);
+/* Like group_idle_check(), but an early retry is no obstacle: a client's operation takes it over.
+ */
+uint32_t group_operable_check(const struct group_record *g, struct reply *reply);
 /* Get the first locked resource, NULL if there is none. */
 const struct resource *group_locked(const struct group_record *g);
 /* Check that an operation of `kind` may bring `g` to `n`: returns 0, or refuses. `ret` gets the

@@ -15,6 +15,7 @@
 #include "groupmgr/state/digest.h"
 #include "groupmgr/state/level.h"
 #include "groupmgr/state/predicates.h"
+#include "groupmgr/state/refused_nodes.h"
 #include "groupmgr/state/transition.h"
 #include "groupmgr/state/waiting.h"
 
@@ -260,6 +261,10 @@ void transfer_arrive(struct cluster *c, struct group_record *g)
         group_start(c, g, OPERATION_ONLINE, cause);
         return;
     }
+    if (c->level >= EARLY_RETRY_LEVEL && g->group.operation.kind == OPERATION_MOVE &&
+        cause != CAUSE_NODE_LEAVING &&
+        group_first_refusing(&g->group, host->node.id) < g->group.resource_count)
+        g->group.operation.flags |= GROUP_MOVE_RETURN_TO_SOURCE_NODE_ON_ERROR;
     if (host != g->owner)
         group_give(c, g, host, cause);
     plan_start_wanted(c, g, cause);

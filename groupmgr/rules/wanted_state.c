@@ -17,6 +17,7 @@ void wanted_set(struct cluster *c, struct resource_record *r, int persistent)
     r->resource.persistent = persistent;
     changed_wanted(c, group_record(r->resource.group));
     room_need_less(c, group_record(r->resource.group));
+    account_follow_wanted(group_record(r->resource.group));
     digest_touch(c, &r->tracked);
 }
 

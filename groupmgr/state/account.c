@@ -126,12 +126,33 @@ static void share_set(struct cluster *c, struct group_record *g, struct share ne
         room_freed(c);
 }
 
+/* A group that is wanted counts although it has no place: it may only wait for its start. */
+static struct node_record *active_now(const struct group_record *g)
+{
+    return g->share.at != NULL || group_is_wanted(g) ? g->owner : NULL;
+}
+
+static void active_set(struct group_record *g, struct node_record *n)
+{
+    if (g->active_on != NULL)
+        g->active_on->active--;
+    g->active_on = n;
+    if (n != NULL)
+        n->active++;
+}
+
+void account_follow_wanted(struct group_record *g)
+{
+    active_set(g, active_now(g));
+}
+
 void account_update(struct cluster *c, struct group_record *g)
 {
     struct share next = share_now(g);
 
     if (!share_equal(&g->share, &next))
         share_set(c, g, next);
+    account_follow_wanted(g);
 }
 
 void account_claim(struct cluster *c, struct group_record *g)
@@ -146,6 +167,7 @@ void account_claim(struct cluster *c, struct group_record *g)
 static void group_unbook(struct cluster *c, struct group_record *g)
 {
     share_set(c, g, (struct share){0});
+    active_set(g, NULL);
     victim_forget(c, g);
     promise_end(c, g);
 }
@@ -219,7 +241,7 @@ static const char *shares_fault(const struct cluster *c)
     {
         struct share next = share_now(g);
 
-        if (!share_equal(&g->share, &next))
+        if (!share_equal(&g->share, &next) || g->active_on != active_now(g))
             return "a group counts where its state says";
     }
     return NULL;
@@ -227,17 +249,18 @@ static const char *shares_fault(const struct cluster *c)
 
 static const char *node_fault(const struct cluster *c, const struct node_record *n)
 {
-    unsigned arriving = 0, giving_way = 0;
+    unsigned arriving = 0, giving_way = 0, active = 0;
     const struct group_record *g;
 
     DL_FOREACH(c->groups, g)
     {
+        active += g->active_on == n;
         arriving += g->share.toward == n;
         giving_way += g->share.at == n && g->share.gives_way;
     }
     if (arriving != n->arriving || giving_way != n->giving_way)
         return "a node knows who arrives and who gives way";
-    return NULL;
+    return active != n->active ? "a node knows its active groups" : NULL;
 }
 
 const char *account_fault(const struct cluster *c)

@@ -97,6 +97,8 @@ const char *account_fault(const struct cluster *c);
 /* Update where `g` has a place. Call this after each change of its owner, target, state or wanted
  * state. group_book(), operation_target() and the end of each group_settle() call it. */
 void account_update(struct cluster *c, struct group_record *g);
+/* Update the load of the owner, after a change of what is wanted that may not settle `g`. */
+void account_follow_wanted(struct group_record *g);
 /* Note that a node has more room, or that a group with anti-affinity has left the node. The groups
  * that wait for this are tried again before the command ends: queued groups, groups whose owner is
  * down, and Failed groups. */

@@ -55,7 +55,7 @@ static const struct common_meaning resource_meanings[] = {
     {"RestartThreshold", "restarts in a RestartPeriod, before a failover", PLAIN},
     {"RestartPeriod", "time in which restarts are counted", IN(MS)},
     {"RestartDelay", "time before a restart", IN(MS)},
-    {"RetryPeriodOnFailure", "time until all is tried anew, when nothing helped", IN_OR(MS, no_period)},
+    {"RetryPeriodOnFailure", "longest time until a retry, when nothing helped", IN_OR(MS, no_period)},
     {"EmbeddedFailureAction", "when something within it fails, such as a guest", CHOICE(embedded_actions)},
     {"SeparateMonitor", "without effect", SWITCH},
     {"PendingTimeout", "time without progress in starting or stopping, then it has failed", IN(MS)},

@@ -16,7 +16,7 @@ struct question {
     bool next;             /* Begin the list of preferred owners after the present owner, so
                             * that repeated failures lead to each of them. */
     bool ignore_affinity;  /* Anti-affinity excludes no node. */
-    bool ignore_refusals;  /* Allow nodes where a handler refused to start. */
+    bool ignore_refusals;  /* Disregard where handlers have refused to start. */
     bool back;             /* The group returns to the node that it was drained from,
                             * which may be paused. */
     const struct why *why; /* The reason for the placement; NULL: the present command. */

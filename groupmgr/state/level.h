@@ -88,6 +88,8 @@ enum { CUT_OFF_CAUSE_LEVEL = 4 };
 /* At this level or higher, the state has the outcomes of calls (outcome_store.h), and a resource
  * keeps the code of a start or stop that did not go as it was told. */
 enum { KEPT_OUTCOMES_LEVEL = 4 };
+/* At this level or higher, offline groups count as load only in a tie. */
+enum { ACTIVE_LOAD_LEVEL = 4 };
 
 /* For NODE_UP and NODE_JOIN: level_check_node() checks that the node `name` knows the cluster's
  * level. level_note() stores the levels that the node knows. */

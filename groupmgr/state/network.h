@@ -54,6 +54,8 @@ bool network_may_be_called(const struct network *n, const char *name);
 struct network *find_network(const struct cluster *c, uint64_t id);
 struct network *find_network_by_subnet(const struct cluster *c, const struct ip_address *a);
 struct net_interface *find_interface(const struct cluster *c, uint64_t id);
+/* Get the interface of `n` that `r` would put its address on; NULL: none, or `r` is no address. */
+const struct net_interface *resource_interface(const struct resource *r, const struct node *n);
 /* Return whether an address of `g` would come onto an interface of `n` that is Failed. */
 bool group_lacks_link(const struct group *g, const struct node *n);
 

@@ -135,6 +135,11 @@ static const struct net_interface *interface_for(const struct resource *r, const
     return best;
 }
 
+const struct net_interface *resource_interface(const struct resource *r, const struct node *n)
+{
+    return strcmp(r->type, ADDRESS_TYPE) == 0 ? interface_for(r, n) : NULL;
+}
+
 bool group_lacks_link(const struct group *g, const struct node *n)
 {
     bool some_failed = false;
@@ -142,9 +147,7 @@ bool group_lacks_link(const struct group *g, const struct node *n)
     for (unsigned k = 0; k < n->interface_count; k++)
         some_failed |= n->interfaces[k]->state == INTERFACE_FAILED;
     for (unsigned i = 0; some_failed && i < g->resource_count; i++) {
-        const struct resource *r = g->resources[i];
-        const struct net_interface *on =
-            strcmp(r->type, ADDRESS_TYPE) == 0 ? interface_for(r, n) : NULL;
+        const struct net_interface *on = resource_interface(g->resources[i], n);
 
         if (on != NULL && on->state == INTERFACE_FAILED)
             return true;

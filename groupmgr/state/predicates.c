@@ -128,6 +128,18 @@ bool resource_may_start_here(const struct resource_record *r)
     return resource_possible_on(&r->resource, owner->id) && node_has_type_of(owner, &r->resource);
 }
 
+bool resource_is_excluded_here(const struct resource_record *r)
+{
+    return group_record(r->resource.group)->cluster->level >= ABLE_NODES_LEVEL &&
+           !resource_may_start_here(r);
+}
+
+bool resource_is_retried_early(const struct resource_record *r)
+{
+    return r->resource.state == RESOURCE_ONLINE_PENDING && r->plan == PLAN_START &&
+           r->plan_cause == CAUSE_EARLY_RETRY;
+}
+
 bool group_possible_on(const struct group_record *g, const struct node_record *n)
 {
     return group_first_impossible(g, n) == g->group.resource_count &&

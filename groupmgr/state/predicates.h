@@ -70,5 +70,10 @@ bool group_may_own(const struct group_record *g, const struct node_record *n);
 unsigned group_first_without_type(const struct group_record *g, const struct node_record *n);
 /* Return whether the group's owner is a possible owner of `r`, and has its type. */
 bool resource_may_start_here(const struct resource_record *r);
+/* Return whether `r` must not start where its group is: its possible owners were changed after it
+ * had failed there, or the node has lost its type. */
+bool resource_is_excluded_here(const struct resource_record *r);
+/* Return whether `r` is starting for an early retry, which nothing else has taken over. */
+bool resource_is_retried_early(const struct resource_record *r);
 
 #endif

@@ -304,6 +304,7 @@ struct group_record *group_insert(struct cluster *c, uint64_t id, const char *na
     timer_init(&g->rescue, TIMER_RESCUE, id, g, &g->group.rescue_at_ms);
     timer_init(&g->start, TIMER_START, id, g, &g->group.start_at_ms);
     timer_init(&g->failback, TIMER_FAILBACK, id, g, &g->group.failback_at_ms);
+    timer_init(&g->refusals, TIMER_REFUSALS, id, g, &g->group.refusals_until_ms);
     g->folded_name = name_fold(name);
     g->tracked.kind = TRACKED_GROUP;
     DL_APPEND(c->groups, g);
@@ -356,6 +357,7 @@ void group_remove(struct cluster *c, struct group_record *g)
     timer_set(c, &g->rescue, 0);
     timer_set(c, &g->start, 0);
     timer_set(c, &g->failback, 0);
+    timer_set(c, &g->refusals, 0);
     account_forget_group(c, g);
     registry_forget(c, OBJECT_GROUP, g->group.id);
     group_unbook(g);

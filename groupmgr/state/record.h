@@ -52,6 +52,7 @@ struct node_record {
     struct offer *offers; /* Its Capacities. */
     unsigned offer_count;
     unsigned arriving;         /* Groups on their way to it. */
+    unsigned active;           /* Groups whose `active_on` it is. */
     unsigned giving_way;       /* Groups on it that are being preempted. */
     struct group_list victims; /* victims.h; the lowest Priority first, then by id. */
 };
@@ -66,7 +67,7 @@ struct group_record {
     uint64_t ended_index;              /* valid only while this command is applied. */
     struct node_record *owner;
     unsigned owner_slot; /* Position in owner->groups. */
-    struct timer rescue, start, failback;
+    struct timer rescue, start, failback, refusals;
     struct placement planned; /* Decision by which the group goes to another node; `chosen` 0:
                                * none. */
     struct cluster *cluster;
@@ -74,6 +75,8 @@ struct group_record {
     struct need *needs;
     unsigned need_count;
     struct share share; /* Nodes on which it has a place: account.h. */
+    /* The owner, if the group has a place there or is wanted online; else NULL. */
+    struct node_record *active_on;
     struct victim victim;
     struct node_record *promised_on; /* promise.h; NULL: it has no promise. */
     struct agenda_place agenda;
@@ -106,6 +109,8 @@ struct resource_record {
     struct resource_record **dependents; /* In an order that differs between replicas. */
     unsigned dependent_count;
     struct timer restart, retry;
+    bool start_failed;        /* Its last failure calls for early retries: rules/retry.h. */
+    uint64_t retry_waited_ms; /* Time spent on retries so far, with the wait that is planned. */
     uint64_t visit; /* Equal to cluster.visit: marked in the present walk (dependency.h). */
     unsigned depth;
     struct resource_record *prev_refusing, *next_refusing; /* List of resources with refusals. */

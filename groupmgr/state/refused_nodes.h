@@ -1,5 +1,12 @@
 /* Nodes on which a resource cannot come online, as its handler says. Most resources have no such
- * refusals, so the resources with refusals are kept on a separate list. */
+ * refusals, so the resources with refusals are kept on a separate list.
+ *
+ * Below EARLY_RETRY_LEVEL a refusal excludes the node. From that level on:
+ * - A refusal only puts the node last. So it never excludes the last node that could run the group.
+ * - The exception is a failover after a failure, which does not go straight back to a node that is
+ *   known to fail (tried_nodes.h). The retries go there later.
+ * - A move to a refused node returns to its source if the group fails to start there.
+ * - Refusals expire when the group has been in its wanted state for ten minutes. */
 #ifndef HOLDFAST_GROUPMGR_STATE_REFUSED_NODES_H
 #define HOLDFAST_GROUPMGR_STATE_REFUSED_NODES_H
 
@@ -18,5 +25,12 @@ void refusing_add(struct cluster *c, struct resource_record *r);
 void refusing_remove(struct cluster *c, struct resource_record *r);
 /* Forget that `r` has refused `node`, if it has. */
 void refusal_remove(struct cluster *c, struct resource_record *r, uint32_t node);
+/* Undo a refusal whose reason has passed, and what it has cost the group. */
+void refusal_lift(struct cluster *c, struct resource_record *r, uint32_t node);
+/* Get the position of the first resource of `g` that has refused `node`; else resource_count. */
+unsigned group_first_refusing(const struct group *g, uint32_t node);
+/* Plan or cancel the expiry of the refusals of `g`, which has just been settled. */
+void refusals_follow(struct cluster *c, struct group_record *g);
+void refusals_expire(struct cluster *c, struct group_record *g);
 
 #endif

@@ -126,6 +126,8 @@ bool group_read(struct cluster *c, const struct value *v)
     group->failovers_since_ms = read_uint(&r, "failovers_since_ms", UINT64_MAX);
     group->tried_count = numbers_read(&r, "tried", NODES_MAX, &group->tried);
     group->tried_ms = read_uint(&r, "tried_ms", UINT64_MAX);
+    group->tried_outdated = read_u32(&r, "tried_outdated");
+    timer_set(c, &g->refusals, read_uint(&r, "refusals_until_ms", UINT64_MAX));
     group->preempted = read_bool(&r, "preempted");
     group->drained_from = read_u32(&r, "drained_from");
     group->drain_failed = read_bool(&r, "drain_failed");
@@ -160,6 +162,9 @@ static void policy_read(struct cluster *c, struct field_reader *r, struct resour
     res->restarts_since_ms = read_uint(r, "restarts_since_ms", UINT64_MAX);
     timer_set(c, &record->restart, read_uint(r, "restart_at_ms", UINT64_MAX));
     timer_set(c, &record->retry, read_uint(r, "retry_at_ms", UINT64_MAX));
+    res->retry_early = read_bool(r, "retry_early");
+    record->start_failed = read_bool(r, "start_failed");
+    record->retry_waited_ms = read_uint(r, "retry_waited_ms", UINT64_MAX);
 }
 
 static bool properties_read(const struct cluster *c, struct field_reader *r,

@@ -196,6 +196,8 @@ static void group_fields(const void *object, struct field_writer *w)
     field_uint(w, "failovers_since_ms", g->failovers_since_ms);
     numbers_write(w, "tried", g->tried, g->tried_count);
     field_uint(w, "tried_ms", g->tried_ms);
+    field_uint(w, "tried_outdated", g->tried_outdated);
+    field_uint(w, "refusals_until_ms", g->refusals_until_ms);
     field_bool(w, "preempted", g->preempted);
     field_uint(w, "drained_from", g->drained_from);
     field_bool(w, "drain_failed", g->drain_failed);
@@ -225,6 +227,9 @@ static void policy_fields(const struct resource *r, struct field_writer *w)
     field_uint(w, "restarts_since_ms", r->restarts_since_ms);
     field_uint(w, "restart_at_ms", r->restart_at_ms);
     field_uint(w, "retry_at_ms", r->retry_at_ms);
+    field_bool(w, "retry_early", r->retry_at_ms != 0 && r->retry_early);
+    field_bool(w, "start_failed", resource_record(r)->start_failed);
+    field_uint(w, "retry_waited_ms", resource_record(r)->retry_waited_ms);
 }
 
 static void resource_fields(const void *object, struct field_writer *w)

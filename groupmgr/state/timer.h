@@ -17,6 +17,7 @@ enum timer_kind {
     TIMER_FAILBACK,   /* The failback window of a group opens. */
     TIMER_RESTART,    /* A resource restarts after a failure. */
     TIMER_RETRY,      /* A resource is tried again after all restarts were used up. */
+    TIMER_REFUSALS,   /* The refusals of a group's resources expire. */
     TIMER_KIND_COUNT
 };
 

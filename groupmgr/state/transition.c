@@ -10,6 +10,7 @@
 #include "groupmgr/state/level.h"
 #include "groupmgr/state/network.h"
 #include "groupmgr/state/predicates.h"
+#include "groupmgr/state/refused_nodes.h"
 #include "groupmgr/state/resource_claim.h"
 #include "groupmgr/state/state_path_list.h"
 #include "groupmgr/state/waiting.h"
@@ -172,6 +173,16 @@ static void maintenance_follow(struct cluster *c, struct resource_record *r)
     resource_note(c, r, CAUSE_MAINTENANCE_ENDED);
 }
 
+/* Let the delay of retries begin at its minimum again, if the resource has run for a while. A
+ * resource that fails soon after each start keeps its growing delay. */
+static void retry_delay_follow(const struct cluster *c, struct resource_record *r)
+{
+    enum { STABLE_MS = 60 * 1000 };
+
+    if (r->resource.state == RESOURCE_ONLINE && c->now_ms - r->resource.since_ms >= STABLE_MS)
+        r->retry_waited_ms = 0;
+}
+
 static void resource_move(struct cluster *c, struct resource_record *r, enum resource_state next,
                           enum cause cause, uint32_t code, const char *text)
 {
@@ -179,6 +190,7 @@ static void resource_move(struct cluster *c, struct resource_record *r, enum res
     enum resource_state from = res->state;
 
     assert(resource_may_enter(r, next, cause));
+    retry_delay_follow(c, r);
     res->state = next;
     res->why = why_now(c, cause);
     res->since_ms = c->now_ms;
@@ -360,6 +372,7 @@ void group_note(struct cluster *c, struct group_record *g, enum cause cause, con
 static void group_account(struct cluster *c, struct group_record *g)
 {
     preempted_update(c, g);
+    refusals_follow(c, g);
     account_update(c, g);
     if (g->group.operation.kind == OPERATION_NONE)
         placement_forget(c, g);

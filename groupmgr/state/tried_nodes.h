@@ -5,7 +5,10 @@
  *
  * The whole list is cleared when the group has had no such failure for its FailoverPeriod (at least
  * an hour), when a client brings the group online, and when a retry begins. A node that restarts
- * stays in the list, since it may be the reason for the failures. */
+ * stays in the list, since it may be the reason for the failures.
+ *
+ * From EARLY_RETRY_LEVEL on, a failure is outdated once the group has run since, or the node has
+ * changed for the better. Until then the node is "known to fail". */
 #ifndef HOLDFAST_GROUPMGR_STATE_TRIED_NODES_H
 #define HOLDFAST_GROUPMGR_STATE_TRIED_NODES_H
 
@@ -18,5 +21,9 @@ void tried_add(struct cluster *c, struct group_record *g);
 uint32_t tried_rank(const struct cluster *c, const struct group *g, uint32_t node);
 void tried_remove(struct cluster *c, struct group_record *g, uint32_t node);
 void tried_clear(struct cluster *c, struct group_record *g);
+bool tried_is_known_to_fail(const struct cluster *c, const struct group *g, uint32_t node);
+/* Mark the failure on `node`, or all failures, as outdated. */
+void tried_outdate(struct cluster *c, struct group_record *g, uint32_t node);
+void tried_outdate_all(struct cluster *c, struct group_record *g);
 
 #endif

@@ -98,7 +98,7 @@ void view_operations(const struct view *v, struct sink *s)
 
 /* Number of extra pairs in the view of a single group. Lists leave them out, so that a list of
  * thousands of groups stays cheap. */
-enum { WHOLE_PAIRS = 21 };
+enum { WHOLE_PAIRS = 22 };
 
 static void view_placement(const struct view *v, const struct group *g, const char *key,
                            const struct placement *p, struct sink *s)
@@ -193,6 +193,7 @@ static void view_whole(const struct view *v, const struct group *g, struct sink 
     sink_kv_uint(s, "rescue_at_ms", g->rescue_at_ms);
     sink_kv_bool(s, "awaits_owner", group_awaits_owner(v->cluster, g));
     sink_kv_uint(s, "failback_at_ms", g->failback_at_ms);
+    sink_kv_uint(s, "refusals_until_ms", g->refusals_until_ms);
     sink_kv_uint(s, "cold_start_at_ms", view_cold_start_at_ms(v, g));
     sink_kv_str(s, "ending_resource", ending != NULL ? ending->name : NULL);
     sink_kv_bool(s, "recovers", view_group_recovers(v, g));

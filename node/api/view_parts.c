@@ -73,6 +73,8 @@ static const char *cause_text_of_group(enum cause cause, enum command_kind comma
         return "something that # depends on failed";
     case CAUSE_RESTART:
         return "# is restarted after a failure";
+    case CAUSE_EARLY_RETRY:
+        return "# is tried again";
     case CAUSE_STAYED_ONLINE:
         return "# could not be stopped, and runs on";
     case CAUSE_ENDED_ITSELF:

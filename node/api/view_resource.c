@@ -98,10 +98,11 @@ static void view_policy(const struct view *v, const struct resource *r, struct s
     sink_kv_uint(s, "restarts_since_ms", r->restarts_since_ms);
     sink_kv_uint(s, "restart_at_ms", r->restart_at_ms);
     sink_kv_uint(s, "retry_at_ms", r->retry_at_ms);
+    sink_kv_bool(s, "retry_early", r->retry_at_ms != 0 && r->retry_early);
     view_recovery(v, r, s);
     sink_kv_bool(s, "tells_ready", resource_tells_ready(r));
 }
-enum { POLICY_PAIRS = 14 };
+enum { POLICY_PAIRS = 15 };
 
 static void view_private(const struct type *t, const struct property *p, struct sink *s)
 {

@@ -42,6 +42,7 @@ class Nemesis:
         self.replaced = set()  # They come back empty, once the others are well.
         self.wrong = []
         self.revocations = None  # revocation.py; who plans "revoke" sets it.
+        self.lacks = None  # lacks.py; who plans "lack" sets it.
         self.tell = lambda event: None  # Called with each event.
 
     def note(self, what, **more):
@@ -139,6 +140,9 @@ class Nemesis:
         """Of a user, so whom the plan names does not matter."""
         del nodes
         self.revocations.begin(how)
+
+    def do_lack(self, nodes):
+        self.lacks.begin(nodes)
 
     def do_rewind(self, nodes):
         """The others must refuse a node that has forgotten; it is replaced when all is healed. Of a
@@ -289,6 +293,8 @@ class Nemesis:
             self.wait_voters()
         if self.revocations:
             self.revocations.end()
+        if self.lacks:
+            self.lacks.end()
         self.note("healed")
 
     def back_up(self, nodes):

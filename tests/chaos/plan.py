@@ -48,6 +48,7 @@ KINDS = {
     "revoke": (4, [{"how": how} for how in ("read", "deny", "remove")]),
     "delete_log": (3, [{}]),
 }
+ON_REQUEST = {"lack": (5, [{}])}  # Only if named: healing these takes many seconds.
 SECURED = ("rekey", "revoke")  # An open cluster cannot have these.
 # No more than one of these an episode: it needs a majority that is whole.
 CAREFUL = ("fail_disk", "corrupt", "replace", "rewind", "delete_log")
@@ -72,6 +73,8 @@ def episode(rng, names, kinds, table=KINDS):
             continue
         if kind == "delete_log" and faults:
             continue  # Only a healthy node can write its files again.
+        if kind == "lack" and faults:
+            continue  # Its call needs a quorum.
         whom = [rng.choice((*names, *ROLES))] if kind in CAREFUL else targets(rng, names)
         faults.append(Fault(round(at, 3), kind, whom, rng.choice(table[kind][1])))
         at += rng.expovariate(1 / 0.7)

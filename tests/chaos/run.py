@@ -31,12 +31,13 @@ from faults.identities import User
 
 from . import outcomes, setup, verdict
 from .history import History
+from .lacks import Lacks
 from .load import Worker
 from .mixed import plan as mixed_plan
 from .mixed.run import Mixed
 from .mixed.services import why_not
 from .nemesis import Nemesis
-from .plan import KINDS, SECURED, has, plan
+from .plan import KINDS, ON_REQUEST, SECURED, has, plan
 from .revocation import Revocations
 from .standstill import Watch
 
@@ -55,7 +56,8 @@ class Interrupted(Exception):
 
 
 def kinds(options):
-    table = mixed_plan.KINDS if options.backend == "machines" else KINDS
+    plain = {**KINDS, **ON_REQUEST} if options.faults else KINDS
+    table = mixed_plan.KINDS if options.backend == "machines" else plain
     return {kind: row for kind, row in table.items() if not (options.open and kind in SECURED)}
 
 
@@ -177,6 +179,9 @@ class Chaos:
             if has(episodes, "revoke"):
                 nemesis.revocations = stack.enter_context(contextlib.closing(
                     Revocations(cluster, self.dir / "logins", "visitor")))
+            if has(episodes, "lack"):
+                nemesis.lacks = stack.enter_context(contextlib.closing(
+                    Lacks(cluster, random.Random(f"lacks {o.seed}"), programs)))
             began = time.monotonic()
             try:
                 self.load(cluster, history)

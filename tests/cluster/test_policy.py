@@ -263,11 +263,26 @@ def test_what_cannot_come_online_here_goes_elsewhere():
         assert refused == ["n1"], refused
         why, cure = c.cli("n1", "why", "web").stdout, "`holdfast group online web` forgets"
         assert "cannot come online" in why and cure in why
-        told = c.cli("n1", "group", "move", "web", "--to", "N1", check=False).stderr
-        assert "n1 is where web-b could not come online (5015" in told and cure in told
-        c.cli("n1", "group", "online", "web", "--wait")
-        c.cli("n1", "group", "move", "web", "--to", "n1")
+        assert "still tried there" in why and "no longer come last" in why
+        foreseen = c.cli("n1", "what-if", "move", "web", "--to", "n1").stdout
+        assert "its last start on this node has failed" in foreseen, foreseen
+        moved = c.cli("n1", "group", "move", "web", "--to", "N1", "--wait", check=False)
+        assert moved.returncode == 1, moved
+        client.wait_group("web", "Online")
+        assert client.group("web")["owner"] == group["owner"]
         client.close()
+
+
+def test_a_failed_start_is_tried_again_without_a_client():
+    with Cluster(count=1) as c:
+        gate = f"[ -e {c.dir}/device ]"
+        c.cli("n1", "group", "create", "db")
+        c.cli("n1", "resource", "create", "db/r", "--type", "process", "RestartThreshold=0",
+              f"CommandLine={gate} && exec sleep 1000", f"ReadyCommand={gate}")
+        assert c.cli("n1", "group", "online", "db", "--wait", check=False).returncode == 1
+        wait_for(lambda: "resource r is tried again, or sooner" in c.cli("n1", "why", "db").stdout)
+        (c.dir / "device").touch()
+        wait_for(lambda: c.json("n1", "group", "show", "db")["state"] == "Online", 120)
 
 
 def test_a_new_resource_is_tried_without_moving_its_group():

@@ -29,7 +29,7 @@ def test_a_restart_and_a_failover_are_waited_for():
 
 def test_one_that_ends_at_once_each_time_has_failed():
     with Cluster(count=1) as c:
-        make(c, "brief", "sleep 0.4; exit 3")
+        make(c, "brief", "sleep 0.4; exit 3", "RetryPeriodOnFailure=never")
         done = c.cli("n1", "group", "online", "brief", "--wait", check=False)
         assert done.returncode == 1, done.stdout
         assert "exited with status 3" in done.stderr

@@ -204,6 +204,7 @@ Test(failure, action_1_restarts_and_never_fails_over)
     world_do(&w, "wait 500");
     world_run(&w);
     world_do(&w, "wait 100000");
+    world_run(&w);
     check_text(world_states(&w, "db"), "Failed: app Failed, log Online");
     check_text(world_owner(&w, "db"), "A");
     world_teardown(&w);

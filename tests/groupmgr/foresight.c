@@ -122,7 +122,8 @@ static void check_foreseen(struct world *w, const struct command *cmd, uint64_t 
                            unsigned round, struct tally *tally)
 {
     struct rehearsal how = {.horizon_ms = REHEARSAL_HORIZON_MS,
-                            .commands_max = REHEARSAL_COMMANDS_MAX};
+                            .commands_max = REHEARSAL_COMMANDS_MAX,
+                            .hopeful = true};
     struct cluster *copy = copy_of(w);
     struct reply reply;
     struct rehearsal_result result = rehearse(copy, &how, cmd, 1, &reply);

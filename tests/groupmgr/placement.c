@@ -43,7 +43,7 @@ Test(placement, each_node_says_what_excludes_it)
     struct world w;
     struct group_record *g;
 
-    world_setup(&w, "A B C D E F; db prefers F: disk app");
+    world_setup_at_level(&w, 3, "A B C D E F; db prefers F: disk app");
     g = choice_group(&w, "db");
     world_do(&w, "down A");
     world_do(&w, "leaving C");
@@ -252,6 +252,9 @@ Test(placement, load_counts_groups_on_their_way_and_the_lowest_id_decides_last)
     world_run(&w);
     check_text(world_owner(&w, "g1"), "B");
     world_do(&w, "move g3 to C");
+    check_text(choice_now(&w, "g2", &(struct question){.not_this = choice_of(&w, "A")}),
+               "A left-behind, B more-active 1:0, C chosen");
+    world_do(&w, "online g3");
     check_text(choice_now(&w, "g2", &(struct question){.not_this = choice_of(&w, "A")}),
                "A left-behind, B chosen, C higher-id 3:2");
     world_teardown(&w);

@@ -119,7 +119,7 @@ Test(owners, group_that_nobody_could_host_goes_on_once_its_refusals_are_dropped)
 {
     struct world w;
 
-    world_setup(&w, "A B; db: app");
+    world_setup_at_level(&w, 3, "A B; db: app");
     world_do(&w, "online db");
     world_do(&w, "report app cannot-here");
     check_text(world_owner(&w, "db"), "B");

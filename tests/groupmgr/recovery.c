@@ -196,7 +196,7 @@ Test(recovery, what_may_not_fail_over_stays_where_it_cannot_come_online)
     check_text(world_states(&w, "db"), "Failed: app Failed");
     check_verdict("app", CAUSE_CANNOT_ONLINE_HERE);
     cr_assert_eq(world_resource(&w, "app")->restarts, 0);
-    cr_assert_eq(world_resource(&w, "app")->retry_at_ms, w.now_ms + 3600000);
+    cr_assert_eq(world_resource(&w, "app")->retry_at_ms, w.now_ms + 5000);
     world_do(&w, "set app RestartAction 0");
     cr_assert_eq(world_resource(&w, "app")->refused_count, 0, "it has been set anew");
     world_do(&w, "online db");
@@ -213,7 +213,7 @@ Test(recovery, refusals_are_lifted_by_a_clients_online_and_by_a_retry)
     for (unsigned i = 0; i < sizeof words / sizeof words[0]; i++) {
         struct world w;
 
-        world_setup(&w, "A B; db: app");
+        world_setup_at_level(&w, 3, "A B; db: app");
         world_do(&w, "online db");
         world_do(&w, "report app cannot-here");
         world_do(&w, "report app cannot-here");

@@ -207,3 +207,25 @@ Test(rehearse, the_work_is_bounded)
     cluster_free(copy);
     world_teardown(&w);
 }
+
+Test(rehearse, a_known_lack_is_not_assumed_to_pass)
+{
+    struct world w;
+    unsigned changes;
+
+    world_setup(&w, "A B; db: app");
+    world_do(&w, "online db");
+    world_do(&w, "report app cannot-here");
+    world_run(&w);
+    struct command cmd = node_down(&w, "B");
+    struct cluster *copy = copy_of(&w);
+    struct rehearsal_result result = play(copy, &cmd, 0, &changes);
+    char *rehearsed = shape(copy);
+
+    check_text(rehearsed, "db: Failed on A; app Failed, ");
+    cr_assert_eq(result.end, REHEARSAL_HORIZON);
+    cr_assert_eq(result.next_ms, 5000);
+    free(rehearsed);
+    cluster_free(copy);
+    world_teardown(&w);
+}

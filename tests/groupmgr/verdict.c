@@ -86,7 +86,9 @@ Test(verdict, all_begins_anew_after_the_retry_period)
 {
     struct world w;
 
-    ONLINE("A; db: disk app>disk");
+    world_setup_at_level(&w, 3, "A; db: disk app>disk");
+    world_do(&w, "online db");
+    world_run(&w);
     world_break(&w, "disk");
     world_do(&w, "report disk failed");
     world_do(&w, "wait 500");

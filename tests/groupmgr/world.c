@@ -23,7 +23,8 @@ static void check_starts(const struct world *w, const struct command *cmd)
             continue;
         wanted = r->persistent < 0 ? r->group->persistent_online : r->persistent == 1;
         /* Timers that are due run before the command. */
-        wanted |= cmd->kind == COMMAND_GROUP_CANCEL && e->cause == CAUSE_RETRY;
+        wanted |= cmd->kind == COMMAND_GROUP_CANCEL &&
+                  (e->cause == CAUSE_RETRY || e->cause == CAUSE_EARLY_RETRY);
         cr_assert(wanted || e->cause == CAUSE_REQUESTED_ONLINE || e->cause == CAUSE_PROVIDER_FAILED,
                   "%s started by %s (%s), which nobody wants", r->name,
                   command_kind_name(cmd->kind), cause_name(e->cause));

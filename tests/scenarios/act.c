@@ -311,6 +311,7 @@ static const struct {
     {"embedded-recovered", REPORT_EMBEDDED_RECOVERED},
     {"stays-online", REPORT_STAYS_ONLINE},
     {"ended", REPORT_ENDED},
+    {"startable", REPORT_STARTABLE},
     {"obstacle", REPORT_OBSTACLE},
 };
 

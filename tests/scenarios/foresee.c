@@ -17,7 +17,7 @@ static bool all_obey(const struct stage *s)
 
 void foresee(struct stage *s, const struct command *cmd)
 {
-    const struct rehearsal how = {.commands_max = REHEARSAL_COMMANDS_MAX};
+    const struct rehearsal how = {.commands_max = REHEARSAL_COMMANDS_MAX, .hopeful = true};
     struct arena arena = {0};
     struct reply reply;
 

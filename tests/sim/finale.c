@@ -60,6 +60,17 @@ static bool has_both_links(const struct node *n)
            n->interfaces[1]->state == INTERFACE_UP;
 }
 
+/* Return whether `r` is still Failed for lack of a device, although its settings allow a retry and
+ * no other group can be in its way. All devices are back, so that must end without a client. */
+static bool owes_retry(const struct resource *r)
+{
+    const struct group *g = r->group;
+
+    return r->why.cause == CAUSE_CANNOT_ONLINE_HERE && r->status_code == ERROR_FILE_NOT_FOUND &&
+           r->retry_at_ms != 0 && r->restart_action != 0 && resource_possible_on(r, g->owner) &&
+           g->needs.len == 0 && g->anti_affinity.len == 0;
+}
+
 static const char *unrest_of(const struct cluster *c)
 {
     static char text[160];
@@ -90,7 +101,7 @@ static const char *unrest_of(const struct cluster *c)
         for (unsigned i = 0; i < g->resource_count; i++) {
             const struct resource *r = g->resources[i];
             if (r->restart_at_ms != 0 || r->state == RESOURCE_ONLINE_PENDING ||
-                r->state == RESOURCE_OFFLINE_PENDING || r->fail_requested) {
+                r->state == RESOURCE_OFFLINE_PENDING || r->fail_requested || owes_retry(r)) {
                 snprintf(text, sizeof text,
                          "resource %s is %s%s, restart at %" PRIu64 ", it is %" PRIu64, r->name,
                          resource_state_name(r->state), r->fail_requested ? " and to fail" : "",

@@ -31,6 +31,7 @@ enum feature {
     FEATURE_LINKED,
     FEATURE_COUNTED,
     FEATURE_GUESTS,
+    FEATURE_LACKS,
     FEATURES
 };
 
@@ -49,6 +50,7 @@ static struct {
     [FEATURE_TYPED] = {"typed", 300, true},         [FEATURE_WIRED] = {"wired", 500, true},
     [FEATURE_KEYED] = {"keyed", 400, true},         [FEATURE_LINKED] = {"linked", 300, true},
     [FEATURE_COUNTED] = {"counted", 300, true},     [FEATURE_GUESTS] = {"guests", 400, true},
+    [FEATURE_LACKS] = {"lacks", 300, true},
 };
 
 int feature_find(const char *name)
@@ -516,6 +518,26 @@ static void plan_links(struct schedule *to, uint64_t seed, const struct profile 
     }
 }
 
+/* Nothing can start on one machine, or on any, for a while: as if storage were away. */
+static void plan_lacks(struct schedule *to, uint64_t seed, const struct profile *s, uint64_t at)
+{
+    struct rng r;
+
+    if (!has_feature(seed, FEATURE_LACKS))
+        return;
+    rng_seed(&r, seed, 73);
+    for (at += rng_range(&r, 1, 20000); at < DURATION_MS; at += rng_range(&r, 5000, 30000)) {
+        unsigned only = rng_chance(&r, 500) ? some_node(&r, s) : 0;
+
+        for (unsigned n = 1; n <= s->machines; n++) {
+            if (only != 0 && n != only)
+                continue;
+            schedule_add(to, at, "lose-device n%u", n);
+            schedule_add(to, later(&r, at, 3000, 20000), "gain-device n%u", n);
+        }
+    }
+}
+
 /* Three clients race for each step of a counter in the registry. They do so three times, since a
  * call may be given up. */
 static void plan_counting(struct schedule *to, uint64_t seed, const struct profile *s, uint64_t at)
@@ -875,6 +897,7 @@ void schedule_generate(struct schedule *to, uint64_t seed, const struct profile 
     plan_kills(to, seed, s, ready);
     plan_types(to, seed, s, ready);
     plan_links(to, seed, s, ready);
+    plan_lacks(to, seed, s, ready);
     plan_counting(to, seed, s, ready);
     plan_backlogs(to, seed, s, ready);
     plan_moments(to, seed, s, ready);

@@ -469,6 +469,10 @@ static void on_online(uv_timer_t *t)
     struct handler *h = t->data;
 
     stop_timers(h);
+    if (sim.current->machine->lacks_device && !sim.calm) {
+        status(h, HANDLER_CANNOT_ONLINE_HERE, ERROR_FILE_NOT_FOUND, "its device is missing");
+        return;
+    }
     if (is_poisoned(h) || chance(sim.profile.online_fails)) {
         status(h, HANDLER_FAILED, ERROR_RESOURCE_FAILED, "did not come up");
         return;

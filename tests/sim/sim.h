@@ -110,6 +110,7 @@ struct machine {
     bool stopping;        /* Stopped by order; stays so until machine_on(). */
     uint64_t daemon_since_ns;
     struct event *restart;
+    bool lacks_device;  /* Until the faults end, starts say "cannot come online here". */
     bool lacks_type;    /* The type of the resources is not installed. */
     enum { ETH1_UP, ETH1_DOWN, ETH1_GONE } eth1; /* adapters.c */
     bool starts_thawed; /* The daemon, when it is thawed. */

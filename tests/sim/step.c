@@ -444,6 +444,14 @@ static void verb_poison(const struct words *w)
         truth_poison(w->word[1], m->id, strcmp(w->word[0], "poison") == 0);
 }
 
+static void verb_device(const struct words *w)
+{
+    struct machine *m = who(w, 1);
+
+    if (m != NULL)
+        m->lacks_device = strcmp(w->word[0], "lose-device") == 0;
+}
+
 static void verb_type(const struct words *w)
 {
     struct machine *m = who(w, 1);
@@ -538,6 +546,8 @@ static const struct {
     {"rekey", verb_rekey, 2, false},
     {"poison", verb_poison, 3, false},
     {"cure", verb_poison, 3, false},
+    {"gain-device", verb_device, 2, false},
+    {"lose-device", verb_device, 2, false},
     {"gain-type", verb_type, 2, false},
     {"lose-type", verb_type, 2, false},
     {"eth1", verb_eth1, 3, false},

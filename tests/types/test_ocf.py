@@ -512,7 +512,8 @@ def test_the_guide_takes_running_services_over_and_all_its_commands_work(site):
     # A new worker has the master's title for a moment.
     server = wait_for(lambda: len(pids := n1.pids("^nginx: master")) == 1 and pids, "nginx runs")
     create, hand_over, *others = commands_of("pacemaker.md")
-    n3.sh(create + "holdfast resource set web-ip ip=10.98.0.81 RestartThreshold=0")  # A typo.
+    n3.sh(create + "holdfast resource set web-ip ip=10.98.0.81 "  # A typo.
+          "RestartThreshold=0 RetryPeriodOnFailure=never")
     assert not n3.succeeds(hand_over)
     assert "n1" in n3.sh("holdfast group list | grep web")
     n3.sh("holdfast resource set web-ip ip=10.99.0.81\n" + hand_over.splitlines()[-1])

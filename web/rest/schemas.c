@@ -50,7 +50,7 @@ const struct schema schemas[] = {
      "~description,cause:text ~preferred,status:[text] ~properties:map ~resources:[Resource] "
      "~state_code,status_code,since_ms,token,Priority,FailoverThreshold,"
      "FailoverPeriod,ending_at_ms,failovers,failovers_since_ms,start_at_ms,rescue_at_ms,"
-     "failback_at_ms,cold_start_at_ms:int ~changed_index,wanted_index:int? "
+     "failback_at_ms,refusals_until_ms,cold_start_at_ms:int ~changed_index,wanted_index:int? "
      "~may_still_run,preempted,awaits_owner,recovers:bool "
      "~operation,next_operation:Operation? ~failovers_used_up,obstacle:map? ~why:Why? "
      "~placement,nowhere:Placement"},
@@ -69,7 +69,7 @@ const struct schema schemas[] = {
      "~state_code,status_code,since_ms,code,operation,pid,restarts,"
      "restarts_since_ms,restart_at_ms,retry_at_ms,ending_at_ms:int "
      "~changed_index,wanted_index:int? "
-     "~locked,waits_turn,maintenance,tells_ready,may_still_run:bool"},
+     "~locked,waits_turn,retry_early,maintenance,tells_ready,may_still_run:bool"},
     {"ResourcePage", "A page of resources. `next` is `after` for the next one, or null.",
      "items:[Resource] next:text?"},
     {"ResourceSettings",
