@@ -312,7 +312,7 @@ static uint32_t online_code(const struct local *l, const struct resource *r)
 static void report_notice(struct executor *x, struct local *l, const struct resource *r)
 {
     if (cluster_level(executor_state(x)) < NOTICE_LEVEL || l->operation != r->operation ||
-        (l->state != MONITOR_ONLINE && l->state != MONITOR_ONLINE_PENDING))
+        !local_runs(l) || l->state == MONITOR_TERMINATING)
         return;
     if (l->notice_warns != r->notice_warns ||
         strcmp(l->notice != NULL ? l->notice : "", r->notice != NULL ? r->notice : "") != 0)
@@ -540,6 +540,7 @@ void executor_look_at(struct executor *x, uint64_t id)
         report_lock(x, local_get(x, id), r);
     } else if (mine && r->state == RESOURCE_OFFLINE_PENDING) {
         while_offline_pending(x, local_get(x, id), r);
+        report_notice(x, local_get(x, id), r);
     } else if (mine && r->state == RESOURCE_ONLINE) {
         while_online(x, local_get(x, id), r);
     } else if (executor_local(x, id) != NULL) {

@@ -110,7 +110,7 @@ static void describe_overdue(const struct finder *f, const struct fold *fold,
     item->advice = arena_printf(f->a,
                                 "if the work is done, `holdfast resource maintenance %s off`; if "
                                 "it goes on, `holdfast group offline %s` ends this warning",
-                                shell_word(r->name).text, shell_word(g->name).text);
+                                shell_operand(r->name).text, shell_operand(g->name).text);
     item->resource = fold_is_one(fold) ? r->name : NULL;
 }
 
@@ -160,7 +160,8 @@ static void describe_failing(const struct finder *f, const struct fold *fold,
                               "starts it again as its limits allow, and ends this warning "
                               "after %s without a failure",
                               text_duration(f->a, STREAK_QUIET_MS));
-    item->advice = arena_printf(f->a, "read `holdfast resource logs %s`", shell_word(r->name).text);
+    item->advice =
+        arena_printf(f->a, "read `holdfast resource logs %s`", shell_operand(r->name).text);
     item->resource = fold_is_one(fold) ? r->name : NULL;
 }
 
@@ -194,7 +195,7 @@ static void describe_no_failover(const struct finder *f, const struct fold *fold
     item->advice = arena_printf(f->a,
                                 "%s; once the cause is mended, `holdfast group online %s` gives it "
                                 "all failovers again",
-                                fold_ask_why(f, fold), shell_word(fold->names.first[0]).text);
+                                fold_ask_why(f, fold), shell_operand(fold->names.first[0]).text);
 }
 
 const struct group_rule attention_no_failover_rule = {ATTENTION_FAILOVERS_USED_UP, BY_OWNER, true,

@@ -35,7 +35,7 @@ const char *fold_subject(const struct finder *f, const struct fold *fold)
 
 const char *fold_ask_why(const struct finder *f, const struct fold *fold)
 {
-    return arena_printf(f->a, "`holdfast why %s`", shell_word(fold->names.first[0]).text);
+    return arena_printf(f->a, "`holdfast why %s`", shell_operand(fold->names.first[0]).text);
 }
 
 const char *fold_with_names(const struct finder *f, const struct fold *fold, const char *text)
@@ -166,7 +166,7 @@ static void add_maintenance(const struct finder *f, const struct tended *tended)
     item->detail =
         arena_printf(f->a, "Failures of %s are not acted upon", attention_names_text(f, names));
     item->advice = arena_printf(f->a, "`holdfast resource maintenance %s off`",
-                                names->count == 1 ? shell_word(names->first[0]).text : "NAME");
+                                names->count == 1 ? shell_operand(names->first[0]).text : "NAME");
 }
 
 static void tally_group(const struct finder *f, const struct group *g, struct tally *tallies)

@@ -40,7 +40,7 @@ static void describe_obstacle(const struct finder *f, const struct fold *fold,
     item->advice = arena_printf(f->a,
                                 "read `holdfast resource logs %s` and mend the cause on %s, which "
                                 "keeps trying; if nothing helps, reboot %s",
-                                shell_word(r->name).text, owner, owner);
+                                shell_operand(r->name).text, owner, owner);
     item->resource = fold_is_one(fold) ? r->name : NULL;
 }
 
@@ -146,7 +146,7 @@ static void describe_offline(const struct finder *f, const struct fold *fold,
     const struct node *paused = paused_candidate(f, g);
     if (paused != NULL)
         item->advice = arena_printf(f->a, "%s is paused, so `holdfast node resume %s` may help; %s",
-                                    paused->name, paused->name, item->advice);
+                                    paused->name, shell_operand(paused->name).text, item->advice);
 }
 
 const struct group_rule attention_offline_rule = {ATTENTION_GROUP_OFFLINE, BY_CAUSE, false,
@@ -201,7 +201,7 @@ static void describe_incomplete(const struct finder *f, const struct fold *fold,
                        : arena_printf(f->a,
                                       "`holdfast resource online %s`; if it is not to run, "
                                       "`holdfast resource offline %s`",
-                                      shell_word(r->name).text, shell_word(r->name).text);
+                                      shell_operand(r->name).text, shell_operand(r->name).text);
 }
 
 const struct group_rule attention_incomplete_rule = {ATTENTION_GROUP_INCOMPLETE, BY_CAUSE, true,
@@ -234,7 +234,7 @@ static void describe_lost_state(const struct finder *f, const struct fold *fold,
     item->advice = arena_printf(f->a,
                                 "check its data as after a power failure, then acknowledge the "
                                 "loss with `holdfast resource online %s`",
-                                shell_word(r->name).text);
+                                shell_operand(r->name).text);
     item->resource = fold_is_one(fold) ? r->name : NULL;
 }
 

@@ -34,7 +34,7 @@ static void describe_late(const struct finder *f, const struct fold *fold,
 
     if (standing_sign_when_late(g) != SIGN_CRITICAL)
         item->severity = SEVERITY_WARNING;
-    item->advice = arena_printf(f->a, "`holdfast why %s`", shell_word(g->name).text);
+    item->advice = arena_printf(f->a, "`holdfast why %s`", shell_operand(g->name).text);
     if (fold->names.count > 1) {
         item->text = arena_printf(f->a, "groups %s have been Pending for up to %s",
                                   attention_names_text(f, &fold->names), time);
@@ -53,7 +53,7 @@ static void describe_late(const struct finder *f, const struct fold *fold,
     item->advice = arena_printf(f->a,
                                 "read `holdfast resource logs %s`; if it gets nowhere, "
                                 "`holdfast resource offline --force %s` ends it at once",
-                                shell_word(r->name).text, shell_word(r->name).text);
+                                shell_operand(r->name).text, shell_word(r->name).text);
     item->resource = r->name;
 }
 

@@ -1,5 +1,6 @@
 /* What needs care on the nodes. */
 #include "base/duration.h"
+#include "base/shell_word.h"
 #include "node/api/attention_private.h"
 #include "node/api/standing.h"
 #include "node/api/staying.h"
@@ -122,7 +123,7 @@ static void find_vacant(const struct finder *f, const struct member_facts *m, co
     item->advice = arena_printf(f->a,
                                 "`holdfast node join --replace --wait` there; if it is gone for "
                                 "good, `holdfast node evict %s`",
-                                n->name);
+                                shell_operand(n->name).text);
 }
 
 static const char *why_down(const struct finder *f, const struct member_facts *m,
@@ -161,7 +162,7 @@ static void find_down(const struct finder *f, const struct member_facts *m, cons
                        "the network to it";
     if (item->advice != NULL && f->facts->quorum)
         item->advice = arena_printf(f->a, "%s; if it is gone for good, `holdfast node evict %s`",
-                                    item->advice, n->name);
+                                    item->advice, shell_operand(n->name).text);
 }
 
 /* Return whether `n` was only paused, and not drained. Its state cannot tell: the stop has drained
@@ -191,7 +192,7 @@ static void find_off(const struct finder *f, const struct member_facts *m, const
     if (f->facts->quorum)
         item->advice = arena_printf(
             f->a, "when the work is done, start holdfastd there, then `holdfast node resume %s`",
-            n->name);
+            shell_operand(n->name).text);
     if (attention_has_reserve(f))
         return;
     item->severity = SEVERITY_WARNING;
@@ -259,7 +260,8 @@ static void find_pause(const struct finder *f, const struct member_facts *m, con
         item->since_ms = n->drain_why.stamp_ms;
         item->does = "moves the node's groups to other nodes";
         if (!n->leaving)
-            item->advice = arena_printf(f->a, "`holdfast node resume %s` ends that", n->name);
+            item->advice = arena_printf(f->a, "`holdfast node resume %s` ends that",
+                                        shell_operand(n->name).text);
     } else if (n->state == NODE_PAUSED) {
         bool is_idle = standing_runs_nothing(f->facts->cluster, n);
 
@@ -269,13 +271,13 @@ static void find_pause(const struct finder *f, const struct member_facts *m, con
         if (n->drain == DRAIN_COMPLETED && is_idle)
             item->title = arena_printf(f->a, "%s is drained", n->name);
         item->since_ms = standing_node_since_ms(n);
-        item->advice = arena_printf(f->a, "`holdfast node resume %s`", n->name);
+        item->advice = arena_printf(f->a, "`holdfast node resume %s`", shell_operand(n->name).text);
     }
     if (n->drain == DRAIN_FAILED) {
         item = add(f, ATTENTION_DRAIN_FAILED, m, " could not be drained");
         item->detail = groups_left(f, n);
         item->since_ms = n->drain_why.stamp_ms;
-        item->advice = arena_printf(f->a, "`holdfast why %s`", n->name);
+        item->advice = arena_printf(f->a, "`holdfast why %s`", shell_operand(n->name).text);
     }
 }
 
@@ -293,7 +295,8 @@ static void find_quarantine(const struct finder *f, const struct member_facts *m
                                     attention_time_until(f, n->quarantined_until_ms));
         item->until_ms = n->quarantined_until_ms;
         item->does = "gives the node no groups until then";
-        item->advice = arena_printf(f->a, "`holdfast node resume %s` ends it now", n->name);
+        item->advice = arena_printf(f->a, "`holdfast node resume %s` ends it now",
+                                    shell_operand(n->name).text);
     } else if (n->departures > 0 && left <= 1) {
         item = add(f, ATTENTION_NODE_UNSTEADY, m,
                    arena_printf(f->a,
@@ -342,16 +345,17 @@ static void find_fencing(const struct finder *f, const struct member_facts *m, c
         item->detail = with_words_of_devices(
             f, n, "Its groups start nowhere else before it is known to be off");
         item->since_ms = n->since_ms;
-        item->advice =
-            arena_printf(f->a, "see that it is off, then `holdfast fence confirm %s`", n->name);
+        item->advice = arena_printf(f->a, "see that it is off, then `holdfast fence confirm %s`",
+                                    shell_operand(n->name).text);
         if (fenceable)
             item->advice =
                 arena_printf(f->a, "mend its devices, then `holdfast fence node %s`; or %s",
-                             n->name, item->advice);
+                             shell_operand(n->name).text, item->advice);
     } else if (required && !fenceable && !n->witness) {
         item = add(f, ATTENTION_NO_FENCE_DEVICE, m,
                    " has no fence device, and must be fenced before its groups go on");
-        item->advice = arena_printf(f->a, "`holdfast fence level %s 1 DEVICE`", n->name);
+        item->advice =
+            arena_printf(f->a, "`holdfast fence level %s 1 DEVICE`", shell_operand(n->name).text);
     } else if (failed && fenceable) {
         item = add(f, ATTENTION_FENCING_FAILED, m,
                    is_down ? " could not be fenced, and its groups do not wait for that"
@@ -364,8 +368,9 @@ static void find_fencing(const struct finder *f, const struct member_facts *m, c
         if (!is_down)
             item->severity = SEVERITY_NOTICE;
         item->since_ms = n->fencing.why.stamp_ms;
-        item->advice = arena_printf(
-            f->a, "`holdfast why %s`; `holdfast fence test %s` asks its devices", n->name, n->name);
+        item->advice =
+            arena_printf(f->a, "`holdfast why %s`; `holdfast fence test %s` asks its devices",
+                         shell_operand(n->name).text, shell_operand(n->name).text);
     }
 }
 

@@ -2,7 +2,8 @@
  * by them. */
 #include "base/shell_word.h"
 #include "node/api/attention_private.h"
-#include "node/api/misgivings.h"
+#include "node/api/secrets.h"
+#include "node/api/startable.h"
 
 enum { CHANGES_KNOWN_LEVEL = 3 }; /* Below this level, `in_force` is always empty. */
 
@@ -37,6 +38,13 @@ static void describe_warning(const struct finder *f, const struct fold *fold,
 const struct group_rule attention_warning_rule = {ATTENTION_RESOURCE_WARNING, BY_OWNER, true,
                                                   has_warning, describe_warning};
 
+static const char *fault_of(const struct finder *f, const struct resource *r, struct arena *a)
+{
+    const struct type *t = secrets_type_of(f->facts->cluster, r, a);
+
+    return t != NULL ? startable_fault(t, r, a) : NULL;
+}
+
 /* Get a running resource of `g` whose properties rule out its next start; NULL: there is none. A
  * resource that was started with its present properties needs no check. */
 static const struct resource *unstartable_resource(const struct finder *f, const struct group *g)
@@ -48,7 +56,7 @@ static const struct resource *unstartable_resource(const struct finder *f, const
         if (r->state != RESOURCE_ONLINE ||
             (r->in_force_count == 0 && cluster_level(f->facts->cluster) >= CHANGES_KNOWN_LEVEL))
             continue;
-        bool is_ruled_out = misgiving_of_start(r, &a) != NULL;
+        bool is_ruled_out = fault_of(f, r, &a) != NULL;
         arena_release(&a);
         if (is_ruled_out)
             return r;
@@ -66,7 +74,7 @@ static void describe_unstartable(const struct finder *f, const struct fold *fold
 {
     const struct resource *r = unstartable_resource(f, fold->oldest.group);
     const char *fault = arena_printf(f->a, "%s of %s runs, but no node could start it again: %s",
-                                     r->name, r->group->name, misgiving_of_start(r, f->a));
+                                     r->name, r->group->name, fault_of(f, r, f->a));
 
     item->detail = fold_with_names(f, fold, fault);
     item->text = fold_is_one(fold)
@@ -75,7 +83,7 @@ static void describe_unstartable(const struct finder *f, const struct fold *fold
     item->advice = arena_printf(f->a,
                                 "correct the property; `holdfast resource show %s` has the value "
                                 "that it runs with",
-                                shell_word(r->name).text);
+                                shell_operand(r->name).text);
 }
 
 const struct group_rule attention_unstartable_rule = {ATTENTION_GROUP_UNSTARTABLE, BY_OWNER, true,

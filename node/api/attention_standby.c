@@ -36,10 +36,11 @@ static void find_unfit(const struct finder *f, const struct node *n, const struc
     item->text =
         arena_printf(f->a, "node %s could not start resource %s of group %s%s: %s", n->name,
                      first->name, first->group->name, more, lacks_find(lacks, n->id, first->id));
-    item->advice = arena_printf(f->a,
-                                "fix that on %s; if the resource is not meant to run there, "
-                                "`holdfast resource owners %s remove %s`",
-                                n->name, shell_word(first->name).text, shell_word(n->name).text);
+    item->advice =
+        arena_printf(f->a,
+                     "fix that on %s; if the resource is not meant to run there, "
+                     "`holdfast resource owners %s remove %s`",
+                     n->name, shell_operand(first->name).text, shell_operand(n->name).text);
 }
 
 void attention_of_standbys(const struct finder *f)
