@@ -814,7 +814,7 @@ def test_a_move_names_the_backup_that_it_waits_for_and_a_cancel_spares_that(vm):
         </domainbackup>""")
     vm.virsh(f"backup-begin {vm.name} /tmp/backup.xml")
     vm.call("move", "--to=n2", instruction="live-migrate")
-    wait_for(lambda: "backup job" in vm.n1.sh(f"cat {DATA}/monitor.log"), "the job is named", 60)
+    wait_for(lambda: "backup job" in vm.n1.holdfast("why", vm.group), "the job is named", 60)
     vm.n1.holdfast("group", "cancel", vm.group)
     vm.wait("Online")
     assert "Backup" in vm.virsh(f"domjobinfo {vm.name}")
