@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "base/error.h"
+#include "base/shell_word.h"
 #include "base/text.h"
 #include "cli/call.h"
 #include "cli/output.h"
@@ -25,7 +26,7 @@ struct obstacles {
 /* Find what keeps the node from taking any group. */
 static bool find_in_node(struct arena *a, const struct value *node, struct obstacle *o)
 {
-    const char *resume = arena_printf(a, "`holdfast node resume %s`", o->node);
+    const char *resume = arena_printf(a, "`holdfast node resume %s`", shell_operand(o->node).text);
 
     if (value_is_str(value_get(node, "state"), "Paused"))
         *o = (struct obstacle){o->node, "is paused", resume};
@@ -49,7 +50,7 @@ const char *obstacles_refusal_remedy(struct arena *a, const char *group, const c
     return arena_printf(a,
                         "mend what keeps %s from starting on %s, then `holdfast group online %s` "
                         "forgets that failure",
-                        resource, nodes, group);
+                        resource, nodes, shell_operand(group).text);
 }
 
 /* Find a resource of `group`, which may be NULL, that must not or cannot run on the node.
@@ -65,7 +66,10 @@ static bool find_in_resources(struct arena *a, const struct value *group, bool r
 
         if (possible != NULL && !value_has_str(possible, o->node)) {
             o->text = arena_printf(a, "is no possible owner of %s", name);
-            o->remedy = arena_printf(a, "`holdfast resource owners %s add %s`", name, o->node);
+            /* A second "--" would be an operand. */
+            o->remedy = arena_printf(
+                a, "`holdfast resource owners %s add %s`", shell_operand(name).text,
+                name[0] == '-' ? shell_word(o->node).text : shell_operand(o->node).text);
         } else if (refusals && value_has_str(value_get_array(r, "refused"), o->node)) {
             o->text = arena_printf(a, "is where %s could not come online", name);
             o->remedy = obstacles_refusal_remedy(a, text_field(a, group, "name"), name, o->node);

@@ -1,3 +1,4 @@
+#include "base/shell_word.h"
 #include "cli/why.h"
 
 #include <stdlib.h>
@@ -134,14 +135,14 @@ static unsigned tell_fencing(const struct story *s)
                 strcmp(fencing, "under-way") == 0 ? ": it is being fenced" : "");
     if (waits || value_number(s->group, "ending_at_ms") != 0)
         fprintf(s->out, "  at once if you have seen that %s is off: `holdfast fence confirm %s`\n",
-                owner, owner);
+                owner, shell_operand(owner).text);
     if (!waits && value_number(s->group, "ending_at_ms") != 0)
         fprintf(s->out,
                 "  sooner in future with a fence device for %s (`holdfast fence --help`), or if "
                 "you lower the budget: `holdfast resource set %s TerminateBudget=TIME`\n"
                 "    (never below the time that it needs to stop; of an agent or a script, lower "
                 "StopTimeout instead)\n",
-                owner, text_field(s->a, s->group, "ending_resource"));
+                owner, shell_operand(text_field(s->a, s->group, "ending_resource")).text);
     return waits;
 }
 
@@ -211,5 +212,5 @@ void why_tell_next(struct story *s)
               s->out);
     if (helps_to_try(s))
         fprintf(s->out, "  to try now: `holdfast group online %s`\n",
-                text_field(s->a, s->group, "name"));
+                shell_operand(text_field(s->a, s->group, "name")).text);
 }
