@@ -271,6 +271,10 @@ static enum cause recovery_choose(struct cluster *c, struct resource_record *r, 
         restart_plan(c, r);
         return CAUSE_RESTART;
     }
+    /* The failover of a resource that has run may use any node, even if the group as a whole has
+     * not run since it failed there. */
+    if (!r->start_failed && res->restart_action == 2 && failover_is_left(c, res->group))
+        tried_outdate_all(c, group_record(res->group));
     tried_add(c, group_record(res->group));
     if (res->restart_action == 1)
         return cause == CAUSE_CANNOT_ONLINE_HERE ? cause : CAUSE_RESTARTS_USED_UP;
@@ -307,8 +311,6 @@ void resource_fails(struct cluster *c, struct resource_record *r, enum cause cau
 
     assert(was_to_stop || r->resource.state != RESOURCE_OFFLINE_PENDING);
     retry_note_failure(c, r, cause);
-    if (r->resource.state == RESOURCE_ONLINE && !was_to_stop)
-        tried_outdate_all(c, group_record(r->resource.group));
     if (cause == CAUSE_CANNOT_ONLINE_HERE)
         refusal_add(c, r, r->resource.group->owner);
     resource_enter_failed(c, r, cause, code, text);
