@@ -204,6 +204,25 @@ def test_a_saved_guest_goes_on_elsewhere_but_never_from_an_old_state(nodes, vm):
     assert vm.boots() == 2 and vm.states() == []
 
 
+def test_a_guest_keeps_the_uuid_and_mac_addresses_that_libvirt_has_invented(nodes, new_vm):
+    def identity(node):
+        return re.findall(r"(?:<uuid>|<mac address=')([-:\w]+)",
+                          vm.virsh(f"dumpxml {vm.name}", node))
+
+    card = "<interface type='user'>{}<model type='virtio'/><rom enabled='no'/></interface>"
+    mac = "<mac address='02:00:00:00:00:07'/>"
+    vm = new_vm(changes={"<uuid>@UUID@</uuid>": "",
+                         "<panic": card.format("") * 2 + card.format(mac) + "<panic"})
+    vm.online()
+    first = identity(nodes[0])
+    vm.move(nodes[1], "turn-off")
+    assert identity(nodes[1]) == first and len(set(first)) == 4
+    vm.edit(mac, "")
+    vm.move(nodes[0], "turn-off")
+    *kept, new = identity(nodes[0])
+    assert kept == first[:3] and new not in first
+
+
 def test_a_control_sets_the_action_of_the_next_offline_only(new_vm):
     def set_next(action):
         return vm.n1.control(vm.name, 0x01600014, action.to_bytes(4, "little"))

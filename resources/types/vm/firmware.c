@@ -71,7 +71,7 @@ const char *firmware_path(const struct xml *domain, enum firmware_part part)
 
 void firmware_make_persistent(struct xml *domain, const struct xml *record)
 {
-    const char *uuid = xml_get(record, "uuid"), *last = basename(xml_get(record, KEPT_TPM));
+    const char *last = basename(xml_get(record, KEPT_TPM));
     struct xml *emulator = emulator_of(domain);
 
     if (emulator == NULL)
@@ -81,8 +81,6 @@ void firmware_make_persistent(struct xml *domain, const struct xml *record)
     if (xml_is(emulator, "version", "") && last[0] != '\0' &&
         !xml_is(xml_find(emulator, "source"), "type", "file"))
         xml_set(emulator, "version", strcmp(last, TPM_1_FILE) == 0 ? "1.2" : "2.0");
-    if (xml_find(domain, "uuid") == NULL && uuid[0] != '\0')
-        xml_add(domain, "uuid")->text = uuid;
 }
 
 /* ------------------------------------------------------------------- copying */

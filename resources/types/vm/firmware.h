@@ -18,7 +18,7 @@ const char *firmware_key(enum firmware_part part);
 const char *firmware_words(enum firmware_part part);
 /* Get the part's file as libvirtd sees it; "" if the domain has none, or does not say where. */
 const char *firmware_path(const struct xml *domain, enum firmware_part part);
-/* Make the TPM outlive the guest's process. A missing UUID or version is taken from `record`. */
+/* Make the TPM outlive the guest's process. A missing version is taken from `record`. */
 void firmware_make_persistent(struct xml *domain, const struct xml *record);
 
 /* Copy the file at `path` to the directory `kept`. */

@@ -11,6 +11,7 @@
 #include "resources/types/vm/definition.h"
 #include "resources/types/vm/file.h"
 #include "resources/types/vm/firmware.h"
+#include "resources/types/vm/identity.h"
 #include "resources/types/vm/ownership.h"
 #include "resources/types/vm/transfer.h"
 
@@ -193,6 +194,7 @@ enum driver_outcome launch_paused(const struct launch *l, const char *saved)
                           "cannot read the definition of guest %s on this node", g->name);
     if (changes[0] != '\0')
         driver_log("booting with changes that the definition lacks: %s", changes);
+    identity_restore(domain, l->devices.record);
     return create(l, domain, NULL);
 }
 
