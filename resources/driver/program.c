@@ -24,7 +24,11 @@ enum { PROGRESS_MS = 60000, BUDGET_LOOK_MS = 50 };
 /* Replace this process by the program, which ends with `parent`. Returns only on failure. */
 static void execute(const struct program *p, pid_t parent)
 {
+    static const char *const inherited[] = {EXEC_USER_VARIABLES, NULL};
+
     signal(SIGPIPE, SIG_DFL);
+    for (const char *const *name = inherited; p->user != NULL && *name != NULL; name++)
+        unsetenv(*name);
     for (const char *const *entry = p->environment; entry != NULL && *entry != NULL; entry++)
         putenv((char *)(uintptr_t)*entry);
     if (p->user == NULL || exec_become_user(p->user)) {

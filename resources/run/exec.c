@@ -198,12 +198,34 @@ static void child_check_script(const struct exec_order *o, const char *command)
     child_warn(o, text);
 }
 
+/* Return whether `command` redirects to `device` with a single ">". */
+static bool truncates(const char *command, const char *device)
+{
+    for (const char *at = strchr(command, '>'); at != NULL; at = strchr(at, '>')) {
+        size_t arrows = strspn(at, ">");
+
+        at += arrows + strspn(at + arrows, " \t\"'");
+        if (arrows == 1 && strncmp(at, device, strlen(device)) == 0)
+            return true;
+    }
+    return false;
+}
+
 /* The start checks the scripts of all commands: the stop is too late to learn of StopCommand's. */
 static void child_check_scripts(const struct exec_order *o)
 {
-    for (unsigned i = 0; o->command == GUARDIAN_MAIN && i < GUARDIAN_COMMAND_COUNT; i++)
-        if (o->plan->commands[i] != NULL)
-            child_check_script(o, o->plan->commands[i]);
+    for (unsigned i = 0; o->command == GUARDIAN_MAIN && i < GUARDIAN_COMMAND_COUNT; i++) {
+        const char *command = o->plan->commands[i];
+
+        if (command == NULL)
+            continue;
+        /* The standard output of CONTROL is a pipe. */
+        if (truncates(command, "/dev/stderr") ||
+            (i != GUARDIAN_CONTROL && truncates(command, "/dev/stdout")))
+            child_warn(o, "a command has >/dev/stdout or >/dev/stderr, which empties the "
+                          "resource's log; use >&1 or >&2");
+        child_check_script(o, command);
+    }
 }
 
 /* Only the main process reads the secrets, so all commands of a life find the same ones. A file

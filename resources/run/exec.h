@@ -22,8 +22,12 @@ struct exec_order {
 /* Call it right after the fork. Exits with 127 if the command cannot be run, and with 1 if
  * one of its probes fails. */
 _Noreturn void exec_command(const struct exec_order *o);
-/* Become `user`, with its groups, HOME, USER and LOGNAME; false with errno. Call it only after a
- * fork: name services may take long. */
+/* The variables that describe the user. Remove the inherited ones before a change of user. */
+#define EXEC_USER_VARIABLES "HOME", "USER", "LOGNAME"
+
+/* Become `user`, with its groups, and with those EXEC_USER_VARIABLES that are not set. The user may
+ * then open the log as /dev/stderr. Returns false with errno. Call it only after a fork: name
+ * services may take long. */
 bool exec_become_user(const char *user);
 /* Like exec_become_user(); `group`, unless it is NULL, replaces the user's first one. */
 bool exec_become(const char *user, const gid_t *group);

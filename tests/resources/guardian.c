@@ -120,7 +120,7 @@ static void start_as(struct world *w, const char *user, const char *command)
         .commands = {[GUARDIAN_MAIN] = command, [GUARDIAN_CHECK] = "exit 5"},
         .directory = w->dir,
         .user = user,
-        .environment = (const char *const[]){"PATH=/usr/bin:/bin", "HOME=/root", NULL},
+        .environment = (const char *const[]){"PATH=/usr/bin:/bin", NULL},
         .log_path = w->log,
     };
 

@@ -571,8 +571,9 @@ Test(process, runs_as_another_user)
 
     if (geteuid() != 0)
         cr_skip_test("only root can become another user");
+    setenv("HOME", "/root", 1);
     world_setup(&w);
-    world_online(&w, RES, "process", "CommandLine", "id -un; id -gn; echo $HOME; exec sleep 1000",
+    world_online(&w, RES, "process", "CommandLine", "echo $HOME; id -un; id -gn; exec sleep 1000",
                  "Environment", mark(&w), "User", "nobody", NULL);
     world_wait_file(&w, "resources/res.log", "nobody\nnogroup\n");
     id = world_read(&w, "resources/res.log");

@@ -83,6 +83,27 @@ def test_the_example_of_the_page(node):
     node.holdfast("group", "offline", "files", "--wait")
 
 
+def test_its_own_variables_win_over_those_of_its_user(service):
+    service.file("env").write_text("USER=app\n")
+    service.start("echo $HOME $USER $LOGNAME; exec sleep 1000", "User=nobody",
+                  "Environment=HOME=/srv", f"EnvironmentFiles=/tmp/{service.name}.env")
+    assert wait_for(service.log, "it has printed") == "/srv app nobody\n"
+
+
+def test_each_user_can_open_its_log_but_only_to_write(node, service):
+    service.start("id -un >>/dev/stderr; test -r /dev/stderr && echo readable; true",
+                  "User=nobody", "OneShot=on")
+    service.wait("Online")
+    node.holdfast("resource", "set", service.name, "User=daemon")
+    node.holdfast("resource", "restart", service.name, "--wait")
+    assert service.log() == "nobody\ndaemon\n"
+
+
+def test_a_command_that_empties_its_log_gets_a_warning(service):
+    service.start("echo starting > /dev/stderr; exec sleep 1000")
+    assert ">&2" in wait_for(lambda: service.show()["notice"], "it has a notice")["text"]
+
+
 def test_tcp_waits_for_the_port(node, service):
     service.start(service.server, f"ReadyTcp={service.port}")
     assert service.wait("OnlinePending")["tells_ready"]

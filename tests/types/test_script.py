@@ -82,6 +82,13 @@ def test_a_control_runs_as_the_user_and_with_the_secrets(node, service):
     assert node.control(service.name, 0x01200008, b"data") == b"2 nobody dataabc\n"
 
 
+def test_a_user_can_have_another_home_and_open_the_log(node, service):
+    node.holdfast("resource", "set", service.name, "User=nobody", "Environment=HOME=/srv")
+    service.file("online").write_text("echo $USER in $HOME >>/dev/stderr\n")
+    service.online()
+    assert "nobody in /srv" in node.holdfast("resource", "logs", service.name)
+
+
 def test_the_budget_follows_the_stop_timeout_until_it_is_chosen(node, service):
     def change(*words):
         answer = node.ask("resource", "set", service.name, *words)

@@ -1,5 +1,6 @@
 /* Turns the properties of a process into the plan of its guardian. */
 #include "resources/run/credentials.h"
+#include "resources/run/exec.h"
 #include "resources/run/probe.h"
 #include "resources/run/rlimits.h"
 #include "resources/types/environment.h"
@@ -93,6 +94,22 @@ static const char *plan_files(struct handler *h)
     return NULL;
 }
 
+/* With a User, bare names come first: putenv() then removes the monitor's values. */
+static const char **own_environment(struct handler *h)
+{
+    static const char *const inherited[] = {EXEC_USER_VARIABLES};
+    const char **own = strings(h, "Environment"), **all;
+    size_t count = 0;
+
+    if (optional(h, "User") == NULL)
+        return own;
+    while (own[count] != NULL)
+        count++;
+    all = arena_alloc(&h->arena, sizeof inherited + (count + 1) * sizeof *all);
+    memcpy(mempcpy(all, inherited, sizeof inherited), own, count * sizeof *own);
+    return all;
+}
+
 static void plan_secrets(struct handler *h)
 {
     const char **items = strings(h, "Secrets");
@@ -123,7 +140,7 @@ const char *process_make_plan(struct handler *h)
         .directory = text(h, "CurrentDirectory"),
         .user = optional(h, "User"),
         .group = optional(h, "Group"),
-        .environment = environment_make(c, strings(h, "Environment"), &h->arena),
+        .environment = environment_make(c, own_environment(h), &h->arena),
         .id = c->id,
         .log_folder = arena_printf(&h->arena, "%s/resources", c->dir),
         .cgroup = c->cgroup,
