@@ -72,6 +72,12 @@ static void on_verdict(bool verdict, const char *text, void *data)
     check_text(text);
 }
 
+static void on_notice(unsigned topic, bool warns, const char *text, void *data)
+{
+    MUST(topic < HANDLER_TOPICS);
+    on_verdict(warns, text, data);
+}
+
 static void on_checkpoint(uint32_t checkpoint, void *data)
 {
     (void)checkpoint, (void)data;
@@ -113,6 +119,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
                                                  .locked = on_locked,
                                                  .embedded = on_verdict,
                                                  .alive = on_verdict,
+                                                 .notice = on_notice,
                                                  .pid = on_pid};
     bool has_failed = false;
     const struct handler_context context = {
