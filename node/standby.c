@@ -22,6 +22,7 @@ enum {
     LACKING_MS = 5000,
     FAILED_MS = 1000,
     STARTABLE_TIMEOUT_MS = 10000,
+    RECALLS_MAX = 2,
 };
 
 /* Many resources in one lane do not hold up those of another. */
@@ -35,6 +36,7 @@ struct subject {
     uint64_t settings;   /* The group's `changed_index` at the last visit. */
     uint64_t failure;    /* The last operation that has failed, or has followed a refusal. */
     uint64_t checked_ms; /* When its last check began; 0: one is due. */
+    unsigned recalls;    /* Reports that may move the group, since it was last Online. */
     char *lack;          /* NULL: none. */
     struct standby_check *check; /* NULL: none runs. */
     UT_hash_handle hh;
@@ -77,6 +79,16 @@ static void report_startable(const struct standby *s, const struct resource *r)
     relay_change(s->config.relay, &cmd, STARTABLE_TIMEOUT_MS, on_reported, NULL);
 }
 
+/* A lack may be caused by another resource of the group, and pass whenever the group leaves. If
+ * each node then called the group back, its healthy resources would be moved without end. */
+static bool may_report(struct subject *j, const struct resource *r)
+{
+    const struct group *g = r->group;
+    bool stays_here = g->owner == j->standby->config.self && g->operation.kind == OPERATION_NONE;
+
+    return stays_here || g->resource_count == 1 || j->recalls++ < RECALLS_MAX;
+}
+
 /* `lack` is "" if there is none. */
 static void note_result(struct subject *j, const struct resource *r, const char *lack)
 {
@@ -90,7 +102,10 @@ static void note_result(struct subject *j, const struct resource *r, const char 
         return;
     }
     log_info("standby", "%s could start on this node again", r->name);
-    report_startable(j->standby, r);
+    if (may_report(j, r))
+        report_startable(j->standby, r);
+    else
+        log_info("standby", "%s is not retried sooner: that has not helped before", r->name);
 }
 
 static void on_checked(const char *lack, void *data)
@@ -168,6 +183,8 @@ static void visit(struct standby *s, const struct resource *r, struct subject *c
     uint64_t pause_ms = j->lack == NULL ? ROUTINE_MS : has_failed ? FAILED_MS : LACKING_MS;
 
     j->pass = s->pass;
+    if (r->state == RESOURCE_ONLINE)
+        j->recalls = 0;
     if (j->settings != r->group->changed_index || (has_failed && j->failure != r->operation))
         j->checked_ms = 0;
     j->settings = r->group->changed_index;

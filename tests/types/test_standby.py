@@ -83,3 +83,22 @@ def test_a_missing_program_needs_attention_until_it_is_installed():
         n2.write("/usr/local/sbin/server", SERVER, 0o755)
         wait_for(lambda: "could not start" not in status(), "the lack has passed")
         wait_for(lambda: "Any one node may fail" in risk(), "the risk has passed")
+
+
+def test_a_lack_that_comes_and_goes_does_not_keep_recalling_the_group():
+    with cluster(2) as (n1, n2):
+        def logged(text, times):
+            wait_for(lambda: n2.sh("journalctl -u holdfastd").count(text) == times, text)
+
+        n1.sh("""holdfast group create web
+            holdfast resource create web/healthy --type dummy
+            holdfast resource create web/app --type process CommandLine=true \\
+                CurrentDirectory=/srv/app RestartAction=0
+            holdfast group online web --node n1""")
+        n1.wait("resource", "app", "Failed")
+        for times in (1, 2, 3):
+            logged("app could not start on this node", times)
+            n2.sh("mkdir /srv/app")
+            logged("app could start on this node again", times)
+            n2.sh(f"rmdir /srv/app; holdfast resource set app Environment=ROUND={times}")
+        logged("app is not retried sooner", 1)
