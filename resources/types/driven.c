@@ -278,7 +278,7 @@ static void driven_offline(struct handler *h, const uint8_t *instructions, size_
     h->check = 0;
     h->tries = h->checkpoint = 0;
     guardian_stop(h->guardian, false);
-    if (h->call.verb != 0)
+    if (h->call.verb != 0 || (h->ailment != NULL && h->ready))
         driven_replace(h);
     driven_call_next(h);
 }

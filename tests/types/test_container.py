@@ -232,6 +232,19 @@ def test_a_standby_tells_what_it_lacks(engine):
     assert "cannot reach the engine" in lack_for(Socket="/tmp/none")
 
 
+def test_a_container_just_started_by_hand_gets_its_stop_signal(engine):
+    box = Box(engine, script="trap 'echo >/box/stopped; exit' TERM; sleep NUMBER & wait").online()
+    box.do("maintenance", "on")
+    wait_for(lambda: box.node.succeeds(
+        f"grep '{box.name}: no longer watched' /var/lib/holdfast/monitor.log"), "it is unwatched")
+    engine.api("POST", f"/containers/{box.container}/kill")
+    wait_for(lambda: "failed in maintenance" in box.shown(), "the failure is noted")
+    engine.api("POST", f"/containers/{box.container}/restart")
+    wait_for(box.sleepers, "its command runs")
+    box.do("offline", "--wait")
+    assert (box.folder / "stopped").exists()
+
+
 def test_a_restart_by_hand_in_maintenance_is_taken_over(engine):
     box = Box(engine).online()
     box.do("maintenance", "on")

@@ -599,6 +599,22 @@ def test_maintenance_takes_over_a_restarted_guest_and_never_doubles_a_migrated_o
     vm.virsh(f"destroy {vm.name}", nodes[1])
 
 
+@pytest.mark.parametrize("verb", ["offline", "fail"])
+def test_a_guest_started_in_maintenance_does_not_outlive_its_resource(vm, verb):
+    vm.online()
+    vm.n1.holdfast("resource", "maintenance", vm.name, "on")
+    wait_for(lambda: f"{vm.name}: no longer watched" in vm.n1.sh(f"cat {DATA}/monitor.log"),
+             "the monitor knows of the maintenance")
+    vm.virsh(f"destroy {vm.name}")
+    vm.wait_for_notice("failed in maintenance")
+    vm.virsh(f"create {vm.xml}" + (" --paused" if verb == "fail" else ""))
+    vm.n1.holdfast("resource", verb, vm.name)
+    wait_for(lambda: vm.n1.ask("resource", "show", vm.name)["state"] in ("Offline", "Failed"),
+             "it has stopped", 60)
+    assert vm.places() == [], vm.said()
+    assert verb == "fail" or "saved" in vm.said()
+
+
 def test_a_second_resource_leaves_the_guest_to_the_first(vm, new_vm):
     vm.online()
     twin = new_vm(*vm.properties)

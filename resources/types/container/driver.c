@@ -163,6 +163,8 @@ static enum driver_outcome container_offline(struct driver *d)
 
     if (!holds_find(d->holds, HOLD_PERMIT, NULL))
         return DRIVER_DONE; /* Nothing was created. */
+    if (holds_lease_end_ms(d->holds) == 0 && follow_restart(d) != DRIVER_DONE)
+        return DRIVER_FAILED;
     signaled = !at_once && (facts.id[0] != '\0' || custody_recall(d, &facts));
     unwarned = !at_once && !signaled && !state_ends_within(d, 0);
     overdue = signaled && !stop(d, limit_ms);

@@ -120,8 +120,11 @@ static enum driver_outcome vm_look(struct driver *d)
     struct guest *g = guest_of(d);
     enum health health;
 
-    if (qemu_has_ended(&g->qemu, 0))
+    if (qemu_has_ended(&g->qemu, 0)) {
+        if (driver_in_maintenance())
+            guest_expect_restart(g);
         return tell_ending(g);
+    }
     health = watch_health();
     tell_standstill(watch_standstill());
     keeper_start(g);

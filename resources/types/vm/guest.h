@@ -70,6 +70,9 @@ void guest_undo_start(struct guest *g);
 /* Complete a start that a stop has interrupted, if only the paused guest still has its memory.
  * Returns whether the guest runs. */
 bool guest_complete_resumption(struct guest *g);
+/* Have the clean-up end a guest that is started manually from now on, until it is taken over. */
+void guest_expect_restart(struct guest *g);
+bool guest_restart_is_expected(const struct guest *g);
 /* Take over a guest that was started manually, in maintenance. Returns whether there is one. */
 bool guest_find_restarted(struct guest *g);
 /* standby.c: could_start(). */

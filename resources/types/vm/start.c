@@ -19,6 +19,7 @@
 #define UNDO_WORDS ": the start of guest " /* In the hold's path, before the guest's name. */
 
 enum { NOTICE_MS = 5000, NOTICE_STEP_MS = 20, UNDO_LIMIT_MS = 60000, UNDO_QUIET_MS = 500 };
+enum { UNDO_OWN_START, UNDO_MANUAL_START }; /* The note of the HOLD_UNDO. */
 
 struct start {
     struct guest *guest;
@@ -291,6 +292,25 @@ enum driver_outcome guest_start(struct guest *g)
     return DRIVER_NOWHERE;
 }
 
+void guest_expect_restart(struct guest *g)
+{
+    struct hold undo = {.kind = HOLD_UNDO};
+
+    if (g->name == NULL)
+        return;
+    undo.undo.limit_ms = UNDO_LIMIT_MS;
+    undo.undo.note = UNDO_MANUAL_START;
+    snprintf(undo.path, sizeof undo.path, UNDO_WORDS "%s", g->name);
+    holds_take(g->driver->holds, &undo);
+}
+
+bool guest_restart_is_expected(const struct guest *g)
+{
+    struct hold undo;
+
+    return holds_find(g->driver->holds, HOLD_UNDO, &undo) && undo.undo.note == UNDO_MANUAL_START;
+}
+
 bool guest_find_restarted(struct guest *g)
 {
     struct start s = {.guest = g};
@@ -312,6 +332,7 @@ bool guest_find_restarted(struct guest *g)
         return false;
     if (had_one)
         holds_drop_one(g->driver->holds, &old);
+    holds_drop(g->driver->holds, HOLD_UNDO);
     return true;
 }
 
@@ -359,6 +380,13 @@ void guest_undo_start(struct guest *g)
     if (!holds_find(d->holds, HOLD_UNDO, &undo))
         return;
     g->name = arena_printf(&d->arena, "%s", undo.path + strlen(UNDO_WORDS));
+    if (undo.undo.note == UNDO_MANUAL_START) {
+        bool is_foreign = !guest_claim(g) && errno == EWOULDBLOCK; /* Another resource has it. */
+
+        if (is_foreign || undo_process(g))
+            holds_drop(d->holds, HOLD_UNDO);
+        return;
+    }
     undo_process(g); /* Free the disks now, even if libvirtd hangs. */
     if (undo_in_libvirt(g) && undo_process(g))
         holds_drop(d->holds, HOLD_UNDO);

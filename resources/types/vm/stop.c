@@ -546,7 +546,10 @@ enum driver_outcome guest_stop(struct guest *g)
 
     if (!holds_find(d->holds, HOLD_PROCESS, NULL))
         return DRIVER_DONE; /* The clean-up ends what libvirtd may still be starting. */
-    if (holds_find(d->holds, HOLD_UNDO, NULL) && !guest_complete_resumption(g)) {
+    if (g->qemu.fd < 0 && guest_restart_is_expected(g))
+        guest_find_restarted(g);
+    if (holds_find(d->holds, HOLD_UNDO, NULL) && !guest_restart_is_expected(g) &&
+        !guest_complete_resumption(g)) {
         turn_off(&s);
         return driver_say(DRIVER_DONE, 0, "ended before it had run");
     }
