@@ -25,6 +25,7 @@ enum {
     /* Another medium may get the device's number once it is released, as with a loop device. The
      * hold covers the device only while it has hold->mount.disk_sequence. */
     HOLD_MOUNT_LOOP = 4,
+    HOLD_MOUNT_VACANT = 8, /* For the driver: the hold has lost its device in maintenance. */
 };
 
 /* Fill in a hold on `point`. `node` is the path of the block device, or NULL. False with errno. */

@@ -29,6 +29,7 @@
 #include "resources/types/filesystem/machine.h"
 #include "resources/types/filesystem/mounting.h"
 #include "resources/types/filesystem/release.h"
+#include "resources/types/filesystem/renumbering.h"
 #include "resources/types/filesystem/size.h"
 
 enum { CLAIM_WAIT_MS = 1000 }; /* Programs such as udev's claim a device for a moment. */
@@ -93,6 +94,12 @@ static enum driver_outcome filesystem_find(struct driver *d)
 {
     if (!holds_find(d->holds, HOLD_MOUNT, &hold))
         return driver_fail(ERROR_RESOURCE_FAILED, "the hold on its mount is gone");
+    renumbering_follow(d, &hold);
+    if (driver_in_maintenance())
+        renumbering_vacate(d, &hold);
+    if ((hold.mount.flags & HOLD_MOUNT_VACANT) != 0)
+        return driver_fail(ERROR_RESOURCE_FAILED, "%s is not mounted at %s",
+                           driver_text(d, "Device"), hold.path);
     enum driver_outcome outcome = claim_both(d, hold.path, hold.mount.device);
     return outcome == DRIVER_DONE ? begin_watching(d) : outcome;
 }
@@ -103,6 +110,7 @@ static enum driver_outcome filesystem_offline(struct driver *d)
 {
     if (!holds_find(d->holds, HOLD_MOUNT, &hold))
         return DRIVER_DONE; /* Nothing was begun. */
+    renumbering_follow(d, &hold);
     return release_mount(d, &hold, type_get_dword(d->type, d->newest, "StopTimeout"));
 }
 

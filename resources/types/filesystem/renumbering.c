@@ -1,0 +1,64 @@
+#include "resources/types/filesystem/renumbering.h"
+
+#include <fcntl.h>
+#include <sys/stat.h>
+
+#include "resources/run/hold_mount.h"
+#include "resources/types/filesystem/kinds.h"
+#include "resources/types/filesystem/source.h"
+
+static bool is_same_medium(const struct hold *a, const struct hold *b)
+{
+    return a->mount.device == b->mount.device && a->mount.disk_sequence == b->mount.disk_sequence;
+}
+
+static void replace(struct driver *d, struct hold *hold, const struct hold *fresh)
+{
+    if (is_same_medium(hold, fresh) || !holds_take(d->holds, fresh))
+        return;
+    holds_drop_one(d->holds, hold);
+    *hold = *fresh;
+}
+
+static bool is_in_place(const struct mount_table *mounts, const struct hold *hold)
+{
+    struct hold now;
+
+    return mount_table_find(mounts, hold) != NULL &&
+           (!hold_mount_init(&now, hold->path, hold_mount_node(hold), hold->mount.flags) ||
+            is_same_medium(hold, &now));
+}
+
+void renumbering_vacate(struct driver *d, struct hold *hold)
+{
+    struct mount_table mounts;
+    struct hold vacant;
+
+    if (hold->mount.device != 0 &&
+        mount_table_read(AT_FDCWD, "/proc/self/mountinfo", &d->call, &mounts) &&
+        mount_table_at(&mounts, hold->path) == NULL && source_node(d, &mounts) == NULL &&
+        !hold_mount_is_claimed(hold) &&
+        hold_mount_init(&vacant, hold->path, NULL, HOLD_MOUNT_VACANT))
+        replace(d, hold, &vacant);
+}
+
+void renumbering_follow(struct driver *d, struct hold *hold)
+{
+    bool is_vacant = (hold->mount.flags & HOLD_MOUNT_VACANT) != 0;
+    struct mount_table mounts;
+    struct hold fresh;
+    struct stat s;
+
+    if (!mount_table_read(AT_FDCWD, "/proc/self/mountinfo", &d->call, &mounts) ||
+        (!is_vacant && (hold->mount.device == 0 || is_in_place(&mounts, hold))))
+        return;
+    const char *node = source_node(d, &mounts);
+    bool is_image = stat(driver_text(d, "Device"), &s) == 0 && S_ISREG(s.st_mode);
+    if (node == NULL || !hold_mount_init(&fresh, hold->path, node, is_image ? HOLD_MOUNT_LOOP : 0))
+        return;
+    const struct mount_entry *made = mount_table_find(&mounts, &fresh);
+    if (kind_shuts_down(made != NULL ? made->type : driver_text(d, "Type")))
+        fresh.mount.flags |= HOLD_MOUNT_SHUTS_DOWN;
+    if (made != NULL || is_vacant)
+        replace(d, hold, &fresh);
+}

@@ -1,0 +1,16 @@
+/* A hold names its device by number. A logical volume, iSCSI disk or image that is detached in
+ * maintenance may come back under another number, and another disk may get the old one. The hold
+ * would then miss the resource's file system, and end a foreign one.
+ *
+ * Both functions change `hold` and the table of holds together. They block. */
+#ifndef HOLDFAST_RESOURCES_FILESYSTEM_RENUMBERING_H
+#define HOLDFAST_RESOURCES_FILESYSTEM_RENUMBERING_H
+
+#include "resources/driver/driver.h"
+
+/* If the device is gone, hold only the mount point: HOLD_MOUNT_VACANT. */
+void renumbering_vacate(struct driver *d, struct hold *hold);
+/* Hold the device that Device stands for now, if it has taken the place of the held one. */
+void renumbering_follow(struct driver *d, struct hold *hold);
+
+#endif
