@@ -52,6 +52,7 @@ static void local_set_obstacle(struct executor *x, struct local *l, const char *
 
 static void local_free(struct executor *x, struct local *l)
 {
+    x->ailing -= l->ailing;
     x->held -= l->held;
     HASH_DEL(x->locals, l);
     x->in_slot[l->id % LOCAL_SLOTS]--;
@@ -83,6 +84,9 @@ static void local_set(struct executor *x, const struct monitor_resource *m)
     l->refusal = m->refusal;
     l->embedded_failure = m->embedded_failure;
     l->unwatched = m->unwatched;
+    x->ailing += m->ailing;
+    x->ailing -= l->ailing;
+    l->ailing = m->ailing;
     l->ended = m->ended;
     l->pid = m->pid;
     local_set_obstacle(x, l, m->obstacle);
@@ -295,9 +299,44 @@ static bool provider_is_ending(const struct executor *x, const struct resource *
     return any && !resource_has_what_it_needs(r, there);
 }
 
+/* A wait would block the group for as long as the maintenance lasts, and a failover would take the
+ * provider away from the administrator. */
+static void refuse_for_provider(struct executor *x, struct local *l, const struct resource *r,
+                                const struct resource *provider)
+{
+    char *text = xasprintf("it needs %s, which has failed in maintenance: repair that first",
+                           provider != NULL ? provider->name : "a resource");
+
+    l->startable_told = false;
+    if (report(x, l, REPORT_CANNOT_ONLINE_ANYWHERE, ERROR_CLUSTER_RESOURCE_PROVIDER_FAILED, text,
+               r->operation))
+        l->refused = r->operation;
+    free(text);
+}
+
+/* Have a start that was refused for its provider retried, once the provider is repaired. */
+static void report_repair(struct executor *x, const struct resource *r)
+{
+    if (r->state != RESOURCE_FAILED || r->status_code != ERROR_CLUSTER_RESOURCE_PROVIDER_FAILED ||
+        cluster_level(executor_state(x)) < EARLY_RETRY_LEVEL)
+        return;
+    struct local *l = local_get(x, r->id);
+
+    if (!l->startable_told && executor_ailing_provider(x, r) == NULL)
+        l->startable_told = report(x, l, REPORT_STARTABLE, 0, NULL, r->operation);
+}
+
 static void order_or_hold(struct executor *x, struct local *l, const struct resource *r)
 {
-    hold(x, l, provider_is_ending(x, r));
+    const struct resource *ailing = executor_ailing_provider(x, r);
+
+    /* A refusal may be on its way, and tells the cluster that nothing of this life runs. */
+    if (l->refused == r->operation || (ailing != NULL && ailing->maintenance)) {
+        refuse_for_provider(x, l, r, ailing);
+        return;
+    }
+    /* After its maintenance the provider is soon either found or Failed. */
+    hold(x, l, ailing != NULL || provider_is_ending(x, r));
     if (l->held)
         l->idle = !local_may_run(l);
     else
@@ -549,6 +588,7 @@ void executor_look_at(struct executor *x, uint64_t id)
     if (mine) {
         keep_instructions(x, r);
         report_obstacle(x, r);
+        report_repair(x, r);
     }
 }
 
@@ -584,6 +624,7 @@ static void forget_states(struct executor *x, bool lost)
             local_free(x, l);
             continue;
         }
+        x->ailing -= l->ailing;
         hold(x, l, false);
         local_set_obstacle(x, l, NULL);
         free(l->notice);
@@ -607,14 +648,26 @@ void executor_on_ready(struct executor *x, struct monitor *m,
         executor_look_at_all(x);
 }
 
+static void look_at_group_of(struct executor *x, uint64_t id)
+{
+    const struct resource *r = cluster_resource(executor_state(x), id);
+
+    for (unsigned i = 0; r != NULL && i < r->group->resource_count; i++)
+        executor_look_at(x, r->group->resources[i]->id);
+}
+
 void executor_on_changed(struct executor *x, const struct monitor_resource *resource)
 {
+    unsigned ailing_before = x->ailing;
+
     local_set(x, resource);
     if (x->winding_down) {
         executor_wind_down_after(x, resource->id);
         return;
     }
     executor_look_at(x, resource->id);
+    if (x->ailing < ailing_before)
+        look_at_group_of(x, resource->id);
     executor_act_later(x);
 }
 

@@ -28,6 +28,10 @@ struct local {
     bool embedded_failure;
     enum { TOLD_NOTHING, TOLD_FAILED, TOLD_WELL } embedded_told; /* Last report of this life. */
     bool unwatched;
+    bool ailing;                    /* As in struct monitor_resource. */
+    uint64_t refused;               /* The last life that was refused for an ailing provider. */
+    bool startable_told;            /* The repair of its provider was reported. */
+    uint64_t walk, ailing_provider; /* The last result of executor_ailing_provider(). */
     bool ended;     /* The resource has stopped by itself. */
     char *obstacle; /* Reason why the resource cannot end yet; NULL: none. */
     char *notice;   /* As in struct monitor_resource. */
@@ -89,6 +93,8 @@ struct executor {
     struct local *locals;           /* By id. */
     uint16_t in_slot[LOCAL_SLOTS];  /* Number of locals for each value of id % LOCAL_SLOTS. */
     unsigned held;                  /* Number of locals whose start waits for a provider. */
+    unsigned ailing;                /* Number of locals that have failed in maintenance. */
+    uint64_t walk;                  /* Counts the calls of executor_ailing_provider(). */
     unsigned obstacles;             /* Number of locals whose end waits for something. */
     uint64_t running;               /* A resource that ran at the last executor_is_idle(); 0:
                                      * none. */
@@ -114,6 +120,9 @@ static inline bool local_runs(const struct local *l)
 }
 
 struct local *executor_local(const struct executor *x, uint64_t id); /* NULL if there is none. */
+
+/* Get a resource that `r` needs, directly or not, and that has failed in maintenance; else NULL. */
+const struct resource *executor_ailing_provider(struct executor *x, const struct resource *r);
 
 /* Compare resource `id` with what the state wants, and do or report what is missing. */
 void executor_look_at(struct executor *x, uint64_t id);

@@ -151,6 +151,7 @@ void monitor_resource_write(const struct monitor_resource *r, struct sink *s)
 
     more += r->embedded_failure;
     more += r->unwatched;
+    more += r->ailing;
     more += r->ended;
     more += r->state_lost;
     more += r->obstacle != NULL;
@@ -169,6 +170,8 @@ void monitor_resource_write(const struct monitor_resource *r, struct sink *s)
         sink_kv_uint(s, "refusal", (uint64_t)r->refusal);
     if (r->embedded_failure)
         sink_kv_bool(s, "embedded", true);
+    if (r->ailing)
+        sink_kv_bool(s, "ailing", true);
     if (r->unwatched)
         sink_kv_bool(s, "unwatched", true);
     if (r->ended)
@@ -201,6 +204,7 @@ uint32_t monitor_resource_read(const struct value *v, struct monitor_resource *r
         return ERROR_INVALID_DATA;
     value_get_bool(v, "embedded", &r.embedded_failure);
     value_get_bool(v, "unwatched", &r.unwatched);
+    value_get_bool(v, "ailing", &r.ailing);
     value_get_bool(v, "ended", &r.ended);
     value_get_bool(v, "state_lost", &r.state_lost);
     value_get_str(v, "obstacle", MONITOR_OBSTACLE_BYTES_MAX, &r.obstacle);

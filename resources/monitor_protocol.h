@@ -39,8 +39,8 @@
  *
  *   from the monitor, notification
  *   changed    resource: {id, operation, state, locked, code, text, pid, checkpoint,
- *               refusal, embedded, unwatched, ended, state_lost, obstacle, notice, notice_warns}
- *                                             the last five only if not 0, false or NULL
+ *               refusal, embedded, unwatched, ended, state_lost, obstacle, notice, notice_warns,
+ *               ailing}                       from `refusal` on only if not 0, false or NULL
  *
  * An empty `bin` means that there is none. The numbers of states are those of enum
  * monitor_resource_state.

@@ -541,6 +541,7 @@ void unit_describe(const struct unit *u, struct monitor_resource *ret)
         .refusal = u->refusal,
         .embedded_failure = u->embedded_failure,
         .unwatched = u->unwatched,
+        .ailing = u->topics[HANDLER_TOPIC_AILMENT].text != NULL,
         .state_lost = u->state_lost,
         .ended = u->ended && u->state == MONITOR_OFFLINE,
         .obstacle = u->obstacle,

@@ -11,11 +11,10 @@
 #include "resources/types/driven_private.h"
 
 enum {
-    TOPIC_AILMENT = DRIVER_TOPICS,
     FIND_AGAIN_MS = 2000,
     FORGOTTEN_MS = 4 * 3600 * 1000, /* The notice then becomes a warning. */
 };
-_Static_assert((int)TOPIC_AILMENT < (int)HANDLER_TOPICS, "the monitor keeps this topic, too");
+_Static_assert((int)DRIVER_TOPICS <= (int)HANDLER_TOPIC_AILMENT, "no driver has this topic");
 
 bool driven_is_in_maintenance(const struct handler *h)
 {
@@ -40,7 +39,7 @@ void driven_ail(struct handler *h, const char *text)
         driven_replace(h);
     else
         uv_timer_start(&h->timer, on_find_again, FIND_AGAIN_MS, 0);
-    h->context->events->notice(TOPIC_AILMENT, now_ms - h->ailing_since_ms >= FORGOTTEN_MS,
+    h->context->events->notice(HANDLER_TOPIC_AILMENT, now_ms - h->ailing_since_ms >= FORGOTTEN_MS,
                                h->ailment, h->context->data);
 }
 
@@ -48,7 +47,7 @@ void driven_recover(struct handler *h)
 {
     free(h->ailment);
     h->ailment = NULL;
-    h->context->events->notice(TOPIC_AILMENT, false, "", h->context->data);
+    h->context->events->notice(HANDLER_TOPIC_AILMENT, false, "", h->context->data);
 }
 
 static void on_run(uv_timer_t *timer)

@@ -45,7 +45,8 @@ enum handler_status {
     HANDLER_ENDED,
 };
 
-enum { HANDLER_TOPICS = 5 };
+/* A notice of the last topic says that the resource has failed in maintenance. */
+enum { HANDLER_TOPIC_AILMENT = 4, HANDLER_TOPICS };
 
 struct handler_events {
     void (*status)(enum handler_status status, uint32_t code, const char *text, void *data);

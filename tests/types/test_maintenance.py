@@ -65,6 +65,51 @@ def test_what_was_repaired_is_not_restarted_and_is_watched_again(node):
         mount.wait("Failed")
 
 
+def test_nothing_starts_on_the_empty_mount_point(node):
+    with new_disk(node) as disk:
+        mount = in_maintenance(node, disk)
+        mount.sh(f"""holdfast resource create g{mount.name}/between --type dummy
+            holdfast resource create g{mount.name}/db --type process \\
+                CommandLine="touch '$D/data'; exec nap"
+            holdfast resource depend between --on {mount.name}
+            holdfast resource depend db --on between
+            holdfast resource online between --wait""")
+        disturb(mount, 'umount -l "$D"')
+        assert not node.succeeds("holdfast resource online db --wait")
+        assert "failed in maintenance" in str(node.wait("resource", "db", "Failed"))
+        mount.sh(f'test ! -e "$D/data" && mount {disk.path} "$D"')
+        wait_for(mount.naps, "it starts on the disk")
+        mount.do("offline", "Offline")
+
+
+def test_a_disk_that_comes_back_under_another_number_is_still_unmounted(node):
+    with new_disk(node) as disk, new_disk(node) as renumbered:
+        node.sh(f"ln -s {disk.path} /dev/volume")
+        mount = Mount(node, "/dev/volume", "Type=ext4")
+        mount.do("online", "Online")
+        maintain(mount, "on")
+        disturb(mount, 'umount -l "$D"')
+        mount.sh(f"""ln -sf {renumbered.path} /dev/volume; mount /dev/volume "$D"
+            mkdir /srv/other; mount {disk.path} /srv/other""")
+        mount.do("offline", "Offline")
+        assert (mount.is_mounted(), node.succeeds("umount /srv/other")) == (False, True)
+
+
+def test_a_disk_that_was_away_is_taken_over_under_its_new_number(node):
+    with new_disk(node) as disk, new_disk(node) as renumbered:
+        node.sh(f"ln -s {disk.path} /dev/away")
+        mount = Mount(node, "/dev/away", "Type=ext4")
+        mount.do("online", "Online")
+        maintain(mount, "on")
+        disturb(mount, 'rm /dev/away; umount -l "$D"')
+        holds = f"/run/holdfast-holds/*-{shown(mount)['id']}.holds"
+        wait_for(lambda: not node.succeeds(f"grep -q {disk.path} {holds}"), "its number is free")
+        mount.sh(f'ln -s {renumbered.path} /dev/away; mount /dev/away "$D"')
+        wait_for(lambda: not shown(mount)["notice"], "the mount is found")
+        mount.do("fail", "Failed")
+        assert not mount.is_mounted()
+
+
 def test_drivers_that_keep_dying_stop_nothing(node):
     with new_disk(node) as disk:
         mount = in_maintenance(node, disk)
