@@ -96,6 +96,23 @@ def test_the_example_of_the_page_runs(engine):
     assert "welcome" in said
 
 
+@pytest.mark.parametrize("properties, state", [([], "Online"), (["ContainerName=any"], "Failed")])
+def test_storage_that_podman_has_forgotten_is_removed_only_if_it_is_ours(engine, properties, state):
+    """A power cut can leave a container in Podman's storage, but not in its database."""
+    if engine.kind != "podman":
+        pytest.skip("only Podman has two lists of containers")
+    box = Box(engine, *properties)
+    name = "any" if properties else box.container
+    engine.host.sh(f"""cd /var/lib/containers/storage
+        podman create --name {name} --network none {IMAGE} /bin/sh
+        cp *-containers/containers.json /tmp; podman rm {name}
+        systemctl stop podman; cp /tmp/containers.json *-containers; systemctl start podman""")
+    box.do("online")
+    box.wait(state)
+    box.do("offline")
+    box.wait("Offline")
+
+
 def test_it_gets_its_properties_and_stops_by_the_signal_of_its_image(engine):
     script = ("echo $(id -u) $A $HOLDFAST_RESOURCE $PWD >&2; trap 'echo bye; exit' USR1; "
               "sleep NUMBER & wait")

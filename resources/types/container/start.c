@@ -82,9 +82,33 @@ static enum driver_outcome run(struct driver *d, const char *id)
     return engine_is_podman(d) ? DRIVER_DONE : take(d, id);
 }
 
+/* A power cut can leave a container in Podman's storage that its database lacks. It cannot run, but
+ * keeps its name. Its labels are lost, so only the default name shows whose it was. Without `force`,
+ * Podman removes no storage that is mounted. */
+static void remove_orphaned_storage(struct driver *d)
+{
+    if (driver_text(d, "ContainerName")[0] != '\0' ||
+        inspect(d, spec_name(d)).status != HTTP_NOT_FOUND)
+        return;
+    if (step(d, "remove the former container", "DELETE", path_of(d, spec_name(d), ""), NULL).ok)
+        driver_log("removed the storage of a former container, which the engine had forgotten");
+}
+
+static struct engine_answer create(struct driver *d, const json_t *spec)
+{
+    const char *path =
+        arena_printf(&d->call, "/containers/create?name=%s", engine_escape(spec_name(d), &d->call));
+    struct engine_answer a = step(d, "create the container", "POST", path, spec);
+
+    if (a.ok || !engine_is_podman(d) || strstr(a.text, "already in use") == NULL)
+        return a;
+    remove_orphaned_storage(d);
+    return step(d, "create the container", "POST", path, spec);
+}
+
 static enum driver_outcome create_and_run(struct driver *d, const json_t *spec)
 {
-    const char *name = engine_escape(spec_name(d), &d->call), *id;
+    const char *id;
     enum driver_outcome outcome = image_provide(d);
     const json_t *warnings;
     struct engine_answer a;
@@ -94,8 +118,7 @@ static enum driver_outcome create_and_run(struct driver *d, const json_t *spec)
         outcome = custody_permit(d);
     if (outcome != DRIVER_DONE)
         return outcome;
-    a = step(d, "create the container", "POST",
-             arena_printf(&d->call, "/containers/create?name=%s", name), spec);
+    a = create(d, spec);
     id = id_in(d, a.body);
     if (!a.ok)
         return engine_fail(&a, "create the container");
