@@ -3,6 +3,7 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <poll.h>
 #include <sched.h>
 #include <signal.h>
 #include <stdio.h>
@@ -23,6 +24,10 @@ enum { SHUTDOWN_WITHOUT_FLUSH = 2 };
 #ifndef FITHAW
 #define FITHAW _IOWR('X', 120, int)
 #endif
+
+/* The source of a barrier: an empty, read-only tmpfs on the mount point, which keeps new users out. */
+#define BARRIER_SOURCE "holdfast-barrier"
+enum { EVICT_PAUSE_MS = 10, EVICT_ROUNDS = 20 };
 
 /* Another mount namespace. */
 struct space {
@@ -107,6 +112,11 @@ static bool is_detached_loop(const struct hold *hold)
 
 /* -------------------------------------------------------------------- survey */
 
+static bool is_barrier(const struct mount_entry *m)
+{
+    return m != NULL && strcmp(m->source, BARRIER_SOURCE) == 0;
+}
+
 static size_t survey_add(struct survey *s, struct mount_table *t)
 {
     size_t count = mount_table_mark(t, s->hold, s->made);
@@ -114,7 +124,7 @@ static size_t survey_add(struct survey *s, struct mount_table *t)
     for (size_t i = 0; i < t->count; i++) {
         const struct mount_entry *m = &t->entries[i];
 
-        if (m->role != MOUNT_FOREIGN)
+        if (m->role != MOUNT_FOREIGN && !is_barrier(m))
             bytes_append(&s->covered, m, sizeof *m);
         else if (s->made != NULL && m->device == s->made->device && !m->unshared)
             s->shares_superblock = true;
@@ -331,6 +341,36 @@ static int shut_down(const struct survey *s)
     return -1;
 }
 
+/* ------------------------------------------------------------------- barrier */
+
+/* Only a hold with a device gets one: on a bind mount it would propagate to the source folder. */
+static bool barrier_add(const struct hold *hold)
+{
+    struct survey s;
+
+    if (hold->mount.device == 0 || !survey_init(&s, hold))
+        return false;
+    bool added = s.made != NULL && is_visible(s.made) &&
+                 mount(BARRIER_SOURCE, hold->path, "tmpfs", MS_RDONLY, "mode=0") == 0;
+    survey_release(&s);
+    return added;
+}
+
+/* Detach the barrier, if there is one, and return whether that was done. Driver and guardian may
+ * both try, so use a descriptor: by the path, the second would detach the file system itself. */
+static bool barrier_remove(struct survey *s)
+{
+    const struct mount_entry *top = mount_table_at(&s->own, s->hold->path);
+    int fd = is_barrier(top) ? open(top->point, O_PATH | O_CLOEXEC) : -1;
+
+    if (fd < 0)
+        return false;
+    const char *link = arena_printf(&s->arena, "/proc/self/fd/%d", fd);
+    bool removed = mount_id_at(AT_FDCWD, link) == top->id && umount2(link, MNT_DETACH) == 0;
+    close(fd);
+    return removed;
+}
+
 /* --------------------------------------------------------------------- calls */
 
 struct mount_users hold_mount_signal_users(const struct hold *hold, int signal)
@@ -370,6 +410,34 @@ bool hold_mount_unmount(const struct hold *hold)
     return gone;
 }
 
+static struct mount_users kill_users_again(const struct hold *hold)
+{
+    poll(NULL, 0, EVICT_PAUSE_MS);
+    return hold_mount_signal_users(hold, SIGKILL);
+}
+
+bool hold_mount_evict(const struct hold *hold)
+{
+    const struct mount_users first = hold_mount_signal_users(hold, SIGKILL);
+    struct survey s;
+
+    if (first.count == 0)
+        return false;
+    struct mount_users users = kill_users_again(hold);
+    /* A barrier does not help against a user that hangs. */
+    if (users.count > 0 && users.one != first.one && barrier_add(hold)) {
+        for (int i = 0; i < EVICT_ROUNDS && users.count > 0; i++)
+            users = kill_users_again(hold);
+        if (!survey_init(&s, hold))
+            return false;
+        /* A survey between these two steps would give new users time to enter. */
+        if (barrier_remove(&s) && users.count == 0 && s.made != NULL && is_visible(s.made))
+            umount2(hold->path, UMOUNT_NOFOLLOW);
+        survey_release(&s);
+    }
+    return users.count == 0 && hold_mount_unmount(hold);
+}
+
 bool hold_mount_end(const struct hold *hold)
 {
     bool is_network = (hold->mount.flags & HOLD_MOUNT_NETWORK) != 0;
@@ -379,6 +447,11 @@ bool hold_mount_end(const struct hold *hold)
         return true;
     if (!survey_init(&s, hold))
         return false;
+    if (barrier_remove(&s)) { /* It would hide the file system from the shutdown. */
+        survey_release(&s);
+        if (!survey_init(&s, hold))
+            return false;
+    }
     int fd = (hold->mount.flags & HOLD_MOUNT_SHUTS_DOWN) != 0 ? shut_down(&s) : -1;
     survey_others(&s);
     size_t users = signal_users(&s, SIGKILL).count;

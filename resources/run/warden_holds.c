@@ -3,6 +3,7 @@
 #include <unistd.h>
 
 #include "base/clock.h"
+#include "resources/run/hold_mount.h"
 #include "resources/run/holds.h"
 #include "resources/run/warden.h"
 
@@ -14,7 +15,12 @@ enum {
 /* End all that the driver holds, however long that takes. No driver may run. */
 static void end_holds(const struct warden *w)
 {
-    for (int wait_ms = 1; !holds_end(w->plan->driver->holds_fd, true);) {
+    int fd = w->plan->driver->holds_fd;
+    struct hold mount;
+
+    for (int wait_ms = 1; !holds_end(fd, true);) {
+        if (wait_ms >= KILL_ROUND_MS && holds_find(fd, HOLD_MOUNT, &mount))
+            hold_mount_evict(&mount);
         poll(NULL, 0, wait_ms);
         wait_ms += wait_ms < KILL_ROUND_MS_MAX ? 1 + wait_ms / 4 : 0;
     }

@@ -157,6 +157,21 @@ def test_copies_in_other_namespaces_are_unmounted(node, kind, verb, state):
         assert len(mount.naps()) == 2 and not disk.is_claimed_by(node.machine)
 
 
+@pytest.mark.parametrize("verb, state", [("offline", "Offline"), ("fail", "Failed")])
+def test_users_that_respawn_do_not_keep_it_mounted(node, disk, mount, verb, state):
+    mount.do("online", "Online")
+    supervisor = ('while test ! -e "$D.end"; do (cd "$D/work" && exec nap) || '
+                  'test -d "$D/work" || sleep 1; done')
+    mount.sh('mkdir "$D/work"')
+    try:
+        for _ in range(4):
+            mount.spawn(supervisor)
+        mount.do(verb, state)
+        assert not mount.is_mounted() and not disk.is_claimed_by(node.machine)
+    finally:
+        mount.sh('touch "$D.end"')
+
+
 def test_the_machines_mounts_survive_a_chroot_in_it(node, mount):
     mount.do("online", "Online")
     mount.sh('mkdir "$D/dev"; mount --rbind /dev "$D/dev"')

@@ -48,6 +48,8 @@ enum driver_outcome release_mount(struct driver *d, const struct hold *hold, uin
             hold_mount_flush(hold); /* The guardian shuts it down next. */
             return say_busy(d, hold, &users);
         }
+        if (pause_ms > PAUSE_MS && hold_mount_evict(hold))
+            break;
         pause_longer(&pause_ms);
         users = hold_mount_signal_users(hold, SIGKILL);
     }
