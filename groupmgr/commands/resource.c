@@ -5,6 +5,7 @@
 #include "groupmgr/commands/persistent.h"
 #include "groupmgr/commands/possible_owners.h"
 #include "groupmgr/double_run.h"
+#include "groupmgr/rules/failure.h"
 #include "groupmgr/state/changed.h"
 #include "groupmgr/state/in_force.h"
 #include "groupmgr/state/level.h"
@@ -156,6 +157,7 @@ uint32_t apply_resource_set(struct cluster *c, const struct command *cmd, struct
                      cmd->settings.described.len);
     if (resource_may_still_run(&r->resource))
         claim_keep(c, r);
+    const struct resource old = r->resource;
     for_handler = properties_change(c, r, &cmd->settings.properties);
     if (!persistent_is_all(cmd)) {
         refusals_clear(c, r); /* With new settings, the handler may accept nodes that it refused. */
@@ -163,6 +165,7 @@ uint32_t apply_resource_set(struct cluster *c, const struct command *cmd, struct
     }
     changed_resource(c, r);
     resource_note_settings(c, r, settings_text(c, cmd, &(struct phrase){0}));
+    recovery_replan(c, r, &old);
     /* A running handler keeps the settings that it was started with. */
     return for_handler && resource_runs(r) ? ERROR_RESOURCE_PROPERTIES_STORED : 0;
 }

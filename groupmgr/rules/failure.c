@@ -343,6 +343,47 @@ void resource_recover(struct cluster *c, struct resource_record *r)
     recover(c, r, false);
 }
 
+/* Return whether `r` has no retry planned only because its RetryPeriodOnFailure was "never". */
+static bool retry_was_off(const struct cluster *c, const struct resource_record *r,
+                          const struct resource *old)
+{
+    const struct group_record *g = group_record(r->resource.group);
+
+    return old->retry_period_ms == PERIOD_ENDLESS && r->resource.restart_action != 0 &&
+           r->plan == PLAN_NONE && !r->waits && !r->resource.maintenance && resource_is_wanted(r) &&
+           node_is_up(g->owner) && group_rests(g) && !group_awaits_hold(c, g);
+}
+
+void recovery_replan(struct cluster *c, struct resource_record *r, const struct resource *old)
+{
+    const struct resource *res = &r->resource;
+    bool has_new_delay = res->restart_delay_ms != old->restart_delay_ms;
+    bool has_new_period = res->retry_period_ms != old->retry_period_ms ||
+                          res->restart_period_ms != old->restart_period_ms;
+    bool is_planned = res->restart_at_ms != 0 || res->retry_at_ms != 0;
+
+    if (c->level < EARLY_RETRY_LEVEL || res->state != RESOURCE_FAILED)
+        return;
+    if (is_planned && res->restart_action == 0 && !ended_with_lease(c, res)) {
+        timer_set(c, &r->restart, 0);
+        timer_set(c, &r->retry, 0);
+        verdict_record(c, r, CAUSE_RESTART_ACTION_NONE);
+        group_touch(c, group_record(res->group), res->why.cause);
+    } else if (res->restart_at_ms != 0) {
+        uint64_t waited_ms = c->now_ms - res->since_ms;
+
+        if (has_new_delay)
+            timer_set_in(c, &r->restart,
+                         res->restart_delay_ms > waited_ms ? res->restart_delay_ms - waited_ms : 1);
+    } else if ((has_new_period || has_new_delay) && (is_planned || retry_was_off(c, r, old))) {
+        timer_set(c, &r->retry, 0);
+        r->retry_waited_ms = 0;
+        retry_plan(c, r);
+        if (res->retry_at_ms != 0 && res->retry_at_ms <= c->now_ms) /* A period of 0. */
+            timer_set_in(c, &r->retry, 1);
+    }
+}
+
 static bool waits_for_another_node(const struct resource_record *r)
 {
     const struct resource *res = &r->resource;

@@ -16,6 +16,9 @@ void resource_recover(struct cluster *c, struct resource_record *r);
 /* Move groups that stayed Failed because no other node could take them. Call this when one more
  * node can host groups, or a node has more room. */
 void failures_look_elsewhere(struct cluster *c);
+/* Adapt the planned restart or retry of `r` to its new properties. `old` is a shallow copy from
+ * before they were set. Does nothing below EARLY_RETRY_LEVEL. */
+void recovery_replan(struct cluster *c, struct resource_record *r, const struct resource *old);
 void restart_due(struct cluster *c, struct resource_record *r);
 void retry_due(struct cluster *c, struct resource_record *r);
 /* Reset the counters of failures of `g` and its resources, and forget the nodes that handlers

@@ -25,7 +25,8 @@ enum { SHUTDOWN_WITHOUT_FLUSH = 2 };
 #define FITHAW _IOWR('X', 120, int)
 #endif
 
-/* The source of a barrier: an empty, read-only tmpfs on the mount point, which keeps new users out. */
+/* The source of a barrier: an empty, read-only tmpfs on the mount point, which keeps new users out.
+ */
 #define BARRIER_SOURCE "holdfast-barrier"
 enum { EVICT_PAUSE_MS = 10, EVICT_ROUNDS = 20 };
 

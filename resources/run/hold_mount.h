@@ -43,9 +43,9 @@ void hold_mount_flush(const struct hold *hold);
 /* Try once to unmount all that the hold covers. Returns whether all is gone. Blocks while the file
  * system writes what it has in memory. */
 bool hold_mount_unmount(const struct hold *hold);
-/* Try once to unmount although killed users are replaced at once, as by a supervisor. The mount point
- * of a device looks empty while they are killed. Does nothing if there are no users. Returns whether
- * it has unmounted all. Blocks. */
+/* Try once to unmount although killed users are replaced at once, as by a supervisor. The mount
+ * point of a device looks empty while they are killed. Does nothing if there are no users. Returns
+ * whether it has unmounted all. Blocks. */
 bool hold_mount_evict(const struct hold *hold);
 /* Try once to end the file system by force: shut it down without writing anything, if it has
  * HOLD_MOUNT_SHUTS_DOWN, and thaw it then; kill its users; unmount it once they are gone. Returns

@@ -83,8 +83,8 @@ static enum driver_outcome run(struct driver *d, const char *id)
 }
 
 /* A power cut can leave a container in Podman's storage that its database lacks. It cannot run, but
- * keeps its name. Its labels are lost, so only the default name shows whose it was. Without `force`,
- * Podman removes no storage that is mounted. */
+ * keeps its name. Its labels are lost, so only the default name shows whose it was. Without
+ * `force`, Podman removes no storage that is mounted. */
 static void remove_orphaned_storage(struct driver *d)
 {
     if (driver_text(d, "ContainerName")[0] != '\0' ||
