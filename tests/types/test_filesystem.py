@@ -112,6 +112,7 @@ def test_the_example_of_its_page(node):
         assert not disk.is_claimed_by(node.machine)
         node.sh("holdfast group online files --wait")
         assert node.sh("cat /srv/data/file; holdfast group offline files --wait >&2") == "kept"
+        node.path(disk.path).unlink()  # Another test's disk may get the device's number.
 
 
 @pytest.mark.parametrize("device, more, budget", [
