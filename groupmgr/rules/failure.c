@@ -203,6 +203,23 @@ static bool may_run_unwatched(const struct group *g)
     return false;
 }
 
+/* Return whether a failover would start a resource that is meant to stay down for now: a client has
+ * stopped it and left it wanted, or it has crashed with RestartAction 0. */
+static bool failover_would_revive(const struct group *g)
+{
+    for (unsigned i = 0; i < g->resource_count; i++) {
+        const struct resource *res = g->resources[i];
+        const struct resource_record *r = resource_record(res);
+
+        if (!resource_is_wanted(r) || r->plan != PLAN_NONE || r->waits)
+            continue;
+        if ((res->state == RESOURCE_OFFLINE && res->why.cause == CAUSE_REPORTED) ||
+            (res->state == RESOURCE_FAILED && res->restart_action == 0 && !r->start_failed))
+            return true;
+    }
+    return false;
+}
+
 /* Let an early retry, which cannot start a resource on the owner, go on to another node. The
  * default FailoverThreshold does not limit that: the growing delay does. */
 static enum cause retry_elsewhere(struct cluster *c, struct group_record *g)
@@ -213,8 +230,8 @@ static enum cause retry_elsewhere(struct cluster *c, struct group_record *g)
         failover_is_left(c, &g->group) ? CAUSE_NO_OTHER_NODE : CAUSE_FAILOVERS_USED_UP;
     struct decision d;
 
-    if (may_run_unwatched(&g->group) || placement_choose(c, g, &q, &d) == NULL ||
-        group_lacks_link(&g->group, &d.host->node))
+    if (may_run_unwatched(&g->group) || failover_would_revive(&g->group) ||
+        placement_choose(c, g, &q, &d) == NULL || group_lacks_link(&g->group, &d.host->node))
         return otherwise;
     if (group_runs(g) && tried_is_known_to_fail(c, &g->group, d.host->node.id))
         return otherwise;
