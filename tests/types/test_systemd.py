@@ -356,6 +356,25 @@ def test_a_process_that_has_left_the_cgroup_is_killed_without_systemd(node, comm
         assert not u.pids()
 
 
+def test_a_scope_that_a_process_has_only_joined_is_spared(node):
+    """As by `podman exec`. The pause gives the process a later start time than the scope's own."""
+    u = Unit(node, SLOW + "ExecStart=/bin/sh /tmp/NAME.sh\n"
+             "ExecStartPost=/bin/sh -c 'until test -e /tmp/NAME.joined; do sleep 0.1; done'\n")
+    u.sh("holdfast resource online NAME")
+    wait_for(u.file("began").exists, "the unit is starting")
+    u.sh("setsid -f systemd-run --scope /bin/sleep 6NUMBER </dev/null >/dev/null 2>&1")
+    pattern = u.fill("^/bin/sleep 6NUMBER$")
+    other = node.pid(pattern)
+    scope = u.sh(f"sed -n s/^0:://p /proc/{other}/cgroup")
+    u.file("sh").write_text(u.fill(f"""sleep 0.1; /bin/sleep 8NUMBER &
+        echo $! >/sys/fs/cgroup{scope}/cgroup.procs && touch /tmp/NAME.joined; wait"""))
+    u.sh("echo >/tmp/NAME.go")
+    u.wait("Online")
+    wait_for(u.pids, "it runs")
+    u.sh("holdfast resource offline NAME --wait")
+    assert not u.pids() and node.pids(pattern) == [other]
+
+
 def pair(node, bound=True):
     """A server that pulls in a helper, both in the server's group."""
     helper = Unit(node)

@@ -55,6 +55,26 @@ static const char *new_scope(struct search *s, const char *path)
     return scope.inactive_exit_us > s->unit->inactive_exit_us ? path : NULL;
 }
 
+/* Return whether `stray` has joined the cgroup of older processes, as after `podman exec`. A
+ * session is always made for the process that opens it. */
+static bool has_joined(const struct hold *stray, const char *cgroup, struct arena *a)
+{
+    struct hold other;
+    bool found = false;
+    char line[32];
+
+    if (strstr(cgroup, ".slice/session-") != NULL)
+        return false;
+    FILE *file = fopen(arena_printf(a, "%s/cgroup.procs", cgroup), "re");
+    if (file == NULL)
+        return false;
+    while (!found && fgets(line, sizeof line, file) != NULL)
+        found = hold_process_init(&other, (pid_t)strtol(line, NULL, 10)) &&
+                other.process.start_ticks < stray->process.start_ticks;
+    fclose(file);
+    return found;
+}
+
 static void hold_if_stray(struct search *s, pid_t pid)
 {
     struct driver *d = s->driver;
@@ -65,13 +85,13 @@ static void hold_if_stray(struct search *s, pid_t pid)
         return;
     const char *path = arena_printf(&d->call, "%s%s", s->top, cgroup);
     free(cgroup);
-    if (unit_cgroup_covers(d, path))
+    if (unit_cgroup_covers(d, path) || !hold_process_init(&hold, pid))
         return;
-    const char *scope = new_scope(s, path);
+    const char *scope = has_joined(&hold, path, &d->call) ? NULL : new_scope(s, path);
     if (scope != NULL && unit_cgroup_hold_path(d, scope, CGROUP_OF_STRAYS))
         driver_log("process %d has left the unit's cgroup for %s, which will be killed with it",
                    (int)pid, strrchr(scope, '/') + 1);
-    else if (hold_process_init(&hold, pid) && !holds_take(d->holds, &hold))
+    else if (!holds_take(d->holds, &hold))
         s->unheld = pid;
 }
 
