@@ -880,8 +880,10 @@ def test_a_snapshot_and_attached_devices_outlive_a_failover_until_they_are_edite
     assert "vdb" in running and "52:54:00:00:00:07" in running and vm.ticks_on_disk() == ticks > 0
     vm.wait_for_notice(f"disk hda has {SHARED}/{vm.name}.overlay")
     vm.edit(f"{vm.name}.img", f"{vm.name}.overlay")
-    vm.offline("turn-off")
+    vm.wait_for_notice("disk hda has", False)
     vm.edit(f"{vm.name}.overlay", f"{vm.name}.img")
+    vm.wait_for_notice(f"would lose the data in {SHARED}/{vm.name}.overlay")
+    vm.offline("turn-off")
     vm.move(nodes[0])
     vm.online()
     assert vm.ticks_on_disk() > ticks

@@ -370,3 +370,19 @@ const char *devices_unkept_change(const struct devices *d, const struct xml *liv
             return *name;
     return NULL;
 }
+
+const char *devices_dropped_overlay(const struct devices *d)
+{
+    const struct xml *next = devices_apply(d, NULL);
+
+    for (const struct xml *entry = xml_find(d->record, "device"); entry != NULL;
+         entry = xml_next(entry)) {
+        const struct xml *now = xml_find(entry, "now/disk");
+
+        for (const struct xml *e = xml_find(now, "backingStore"); xml_find(e, "source") != NULL;
+             e = xml_find(e, "backingStore"))
+            if (agree(e, defined_in(next, entry)) && xml_find(now, "transient") == NULL)
+                return source_of(now);
+    }
+    return NULL;
+}

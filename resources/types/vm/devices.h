@@ -38,6 +38,9 @@ bool devices_has_pending_edit(const struct devices *d);
 /* Get the name of an element that has changed in the running guest, and that neither the record nor
  * the definition has for the next boot; NULL: none. */
 const char *devices_unkept_change(const struct devices *d, const struct xml *live);
+/* Get the source of a running disk that the next boot would replace by one of its backing files,
+ * because the definition was edited so; NULL: none. */
+const char *devices_dropped_overlay(const struct devices *d);
 /* Get the file or block device of a <disk>; "" if it has none. */
 const char *devices_disk_path(const struct xml *disk);
 

@@ -119,12 +119,18 @@ static void compare(struct keeper *k, const struct devices *devices, const struc
 {
     struct findings *f = &k->found;
     const char *unkept = devices_unkept_change(devices, live), *changes;
+    const char *overlay = devices_dropped_overlay(devices);
 
     devices_apply(devices, &changes);
     f->changes = arena_printf(&f->arena, "%s", changes);
     f->is_pending = devices_has_pending_edit(devices);
     if (devices->definition == NULL)
         f->risk = "the guest's definition is missing or malformed, so it could not boot here again";
+    else if (overlay != NULL)
+        f->risk = arena_printf(&f->arena,
+                               "the next boot would lose the data in %s, because the guest's "
+                               "definition names its backing file again; correct the definition",
+                               overlay);
     else if (k->state_path[0] == '\0' && devices_have_changed(devices, k->given[0] == '/'))
         f->risk = "the guest's devices were changed, and another node would boot it as it is "
                   "defined there; set StatePath, and restart the resource";
