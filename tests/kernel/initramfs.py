@@ -10,7 +10,7 @@ import tempfile
 PACKAGE = "linux-image-amd64"
 NEEDED = ["virtio_pci", "virtio_console", "virtio_net", "virtio_blk", "9pnet_virtio", "9p",
           "overlay", "ext4", "lpc_ich"]
-STORAGE = ["nfsd", "nfsv4", "dm_mod", "dm_snapshot", "loop"]
+STORAGE = ["nfsd", "nfsv4", "dm_mod", "dm_snapshot", "dm_raid", "raid1", "loop"]
 WATCHDOGS = ["softdog", "i6300esb", "iTCO_wdt"]
 PROGRAMS = ["sh", "mount", "mkdir", "rm", "ip", "modprobe", "switch_root"]
 

@@ -132,3 +132,15 @@ def test_a_label_may_lead_to_a_volume_but_not_to_its_snapshot(node: Guest) -> No
     script = f"/dev/disk/by-label/shop; holdfast resource online {name} --wait"
     assert "may be an old copy" in sh(node, f"ln -sf /dev/vg/backup {script} 2>&1 || :")
     sh(node, f"ln -sf /dev/vg/shop {script}")
+
+
+def test_a_raid_volume_that_has_lost_a_disk_is_mounted(node: Guest) -> None:
+    sh(node, "truncate -s 32M /tmp/near /tmp/far")
+    near, far = (sh(node, f"losetup --find --show /tmp/{file}") for file in ("near", "far"))
+    sh(node, f"vgcreate sites {near} {far}")
+    sh(node, "lvcreate --type raid1 --nosync -L 8M -n data sites")
+    sh(node, "mkfs.ext4 -q /dev/sites/data; vgchange -an sites")
+    sh(node, f"wipefs -a {far}; vgchange -ay --activationmode degraded sites")
+    name = create(node, "Device=/dev/sites/data Type=ext4")
+    do(node, "online", name, "Online")
+    until(node, f"holdfast resource logs {name} | grep 'refresh of partial'")

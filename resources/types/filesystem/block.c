@@ -55,3 +55,14 @@ const char **block_logical_volumes(dev_t device, struct arena *a)
     }
     return names;
 }
+
+/* LVM reserves these parts of a name for the legs. */
+bool block_is_on_lvm_raid(const char *directory, struct arena *a)
+{
+    const char *name = block_attribute(directory, "dm/name", a);
+
+    for (const char **below = block_list(directory, "slaves", a); *below != NULL; below++)
+        if (block_is_on_lvm_raid(*below, a))
+            return true;
+    return strstr(name, "_rimage_") != NULL || strstr(name, "_mimage_") != NULL;
+}

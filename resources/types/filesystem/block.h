@@ -15,5 +15,7 @@ const char **block_list(const char *directory, const char *name, struct arena *a
 /* List the names of the topmost logical volumes of LVM that the device is, or lies on, as in
  * /dev/mapper; NULL after the last. */
 const char **block_logical_volumes(dev_t device, struct arena *a);
+/* Return whether the device is a RAID or mirror volume of LVM, or lies on one. */
+bool block_is_on_lvm_raid(const char *directory, struct arena *a);
 
 #endif
