@@ -829,11 +829,26 @@ def test_a_paused_or_sleeping_guest_is_shown_and_is_woken_for_a_save(vm):
     vm.offline("save")
 
 
+def lock_like_qemu(image):
+    for byte in (100, 101, 201):
+        fcntl.fcntl(image, fcntl.F_OFD_SETLK,
+                    struct.pack("hhqqi4x", fcntl.F_RDLCK, os.SEEK_SET, byte, 1, 0))
+
+
+def test_a_saved_guest_does_not_resume_on_a_disk_that_another_process_has_locked(vm):
+    vm.online()
+    vm.offline("save")
+    with vm.n1.path(vm.image).open("rb") as image:
+        lock_like_qemu(image)
+        online = ("holdfast", "group", "online", vm.group, "--wait")
+        assert '"write" lock' in vm.n1.machine.try_run(*online).stderr
+    assert "its memory is lost" in vm.n1.machine.try_run(*online).stderr
+    vm.wait("Online")
+
+
 def test_a_boot_waits_for_the_lock_on_its_disk(vm):
     with vm.n1.path(vm.image).open("rb") as image:
-        for byte in (100, 101, 201):  # As the qemu of a dead node has locked them.
-            fcntl.fcntl(image, fcntl.F_OFD_SETLK,
-                        struct.pack("hhqqi4x", fcntl.F_RDLCK, os.SEEK_SET, byte, 1, 0))
+        lock_like_qemu(image)
         vm.call("online")
         vm.wait_for_notice("waiting for the lock")
         assert "waiting for the lock" in vm.n1.holdfast("why", vm.group)
