@@ -115,6 +115,16 @@ Test(process_options, a_failure_names_the_flaw_of_a_file)
     world_teardown(&w);
 }
 
+Test(process_options, a_command_that_looks_for_other_processes_gets_a_hint)
+{
+    struct world w;
+
+    world_setup(&w);
+    expect_failure(&w, SERVICE(&w, "pgrep -x no-such-one", "HostProcesses", "0"),
+                   "set HostProcesses=on if pgrep");
+    world_teardown(&w);
+}
+
 Test(process_options, a_file_that_hangs_holds_up_nothing_else)
 {
     struct world w;

@@ -53,6 +53,23 @@ const char *process_describe(struct arena *a, const char *who, int wait_status)
     return arena_printf(a, "%sexited with status %d", who, WEXITSTATUS(wait_status));
 }
 
+const char *process_describe_command(const struct handler *h, enum guardian_command command,
+                                     const char *who, int wait_status, struct arena *a)
+{
+    static const char *const tools[] = {"systemctl", "pidof", "pgrep", "pkill", "killall"};
+    const char *text = process_describe(a, who, wait_status), *line = h->plan.commands[command];
+
+    if (h->plan.host_processes || line == NULL || wait_status == 0 || !WIFEXITED(wait_status))
+        return text;
+    for (size_t i = 0; i < sizeof tools / sizeof tools[0]; i++)
+        if (strstr(line, tools[i]) != NULL)
+            return arena_printf(a,
+                                "%s; set HostProcesses=on if %s must reach processes outside "
+                                "the cluster",
+                                text, tools[i]);
+    return text;
+}
+
 static void become_online(struct handler *h)
 {
     h->state = PROCESS_ONLINE;
@@ -129,7 +146,7 @@ static bool has_crashed(const struct handler *h, int wait_status)
 static void on_exited(int wait_status, void *data)
 {
     struct handler *h = data;
-    const char *text = process_describe(&h->arena, "", wait_status);
+    const char *text = process_describe_command(h, GUARDIAN_MAIN, "", wait_status, &h->arena);
 
     h->exited = true;
     h->context->events->pid(0, h->context->data);
@@ -175,10 +192,12 @@ static void answer_check(struct handler *h, int wait_status, const char *remark)
     const char *text = "";
     struct arena a = {0};
 
-    if (wait_status != 0)
-        text = remark[0] != '\0'
-                   ? arena_printf(&a, "its check failed: %s", remark)
-                   : with_warning(h, process_describe(&a, "CheckCommand ", wait_status), &a);
+    if (wait_status != 0 && remark[0] != '\0') {
+        text = arena_printf(&a, "its check failed: %s", remark);
+    } else if (wait_status != 0) {
+        text = process_describe_command(h, GUARDIAN_CHECK, "CheckCommand ", wait_status, &a);
+        text = with_warning(h, text, &a);
+    }
     h->context->events->alive(wait_status == 0, text, h->context->data);
     arena_release(&a);
 }

@@ -206,7 +206,8 @@ static const char *awaited(const struct handler *h, struct arena *a)
         return "its probe has not ended";
     if (h->state == PROCESS_WAITING && h->ready_failed)
         return arena_printf(a, "ReadyCommand has not succeeded (last: %s): %s",
-                            process_describe(a, "", h->ready_status), commands[GUARDIAN_READY]);
+                            process_describe_command(h, GUARDIAN_READY, "", h->ready_status, a),
+                            commands[GUARDIAN_READY]);
     if (h->state == PROCESS_WAITING)
         return arena_printf(a, "ReadyCommand has not ended: %s", commands[GUARDIAN_READY]);
     if (h->state == PROCESS_ONLINE && commands[GUARDIAN_CHECK] != NULL)

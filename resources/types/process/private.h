@@ -62,6 +62,9 @@ const char *process_make_plan(struct handler *h);
 uint32_t process_stop_timeout_ms(const struct handler *h);
 void process_on_late_gone(uv_timer_t *timer);
 const char *process_describe(struct arena *a, const char *who, int wait_status);
+/* Like process_describe(), with a hint if `command` may have failed for the PID namespace. */
+const char *process_describe_command(const struct handler *h, enum guardian_command command,
+                                     const char *who, int wait_status, struct arena *a);
 /* Add to `text` the warning, and what the service has last said about itself. */
 const char *process_with_status(const struct handler *h, const char *text, struct arena *a);
 extern const struct guardian_events process_guardian_events;
