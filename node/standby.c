@@ -159,6 +159,7 @@ static void end_pass(struct standby *s)
         if (j->pass == s->pass || j->check != NULL)
             continue;
         s->changed |= j->lack != NULL;
+        /* NOLINTNEXTLINE(clang-analyzer-unix.Malloc): it does not follow uthash's links. */
         HASH_DEL(s->subjects, j);
         free(j->lack);
         free(j);
