@@ -325,7 +325,7 @@ struct resource {
     uint32_t status_code;        /* Result of the last operation: 0 or why it failed. */
     const char *status_text;     /* The handler's words; may be NULL. */
     char *obstacle;              /* Reason why the resource cannot end yet; NULL: none. */
-    char *notice;                /* What its handler says about it while it runs; NULL: nothing. */
+    char *notice;                /* The handler's notice on the running resource; NULL: none. */
     bool notice_warns;           /* The notice needs attention. */
     struct resource **providers; /* Resources that it depends on, each once. */
     unsigned provider_count;
@@ -361,7 +361,7 @@ struct resource {
     uint64_t restarts_since_ms;
     uint64_t restart_at_ms; /* Stamp of the next restart; 0: not planned. */
     uint64_t retry_at_ms;   /* Stamp of the retry (RetryPeriodOnFailure); 0: not planned. */
-    bool retry_early;       /* That retry is an early one: rules/retry.h. */
+    bool retry_early;       /* The next retry is early: rules/retry.h. */
 };
 
 /* Duties of the owner towards a resource, by the state of the resource.

@@ -51,12 +51,12 @@ struct monitor_resource {
     enum monitor_refusal refusal;
     bool embedded_failure; /* Runs, but something within it failed: see `text`. */
     bool unwatched;        /* Health checks are paused: monitor_watch(). */
-    bool ailing;           /* It has failed in maintenance, and is left as it is. */
+    bool ailing;           /* The resource failed in maintenance, and is left so. */
     bool ended;            /* In OFFLINE: it has stopped by itself, in good order. */
     bool state_lost;       /* This life came online without the state that it was to resume. */
     const char *obstacle;  /* Reason why the resource cannot end yet; NULL: none. */
     const char *notice;    /* The notices of its handler, joined; NULL: none. */
-    bool notice_warns;     /* One of them is a warning. */
+    bool notice_warns;     /* A notice is a warning. */
 };
 
 enum { MONITOR_OBSTACLE_BYTES_MAX = 800, MONITOR_NOTICE_BYTES_MAX = 800 };

@@ -109,7 +109,7 @@ struct resource_record {
     struct resource_record **dependents; /* In an order that differs between replicas. */
     unsigned dependent_count;
     struct timer restart, retry;
-    bool start_failed;        /* Its last failure calls for early retries: rules/retry.h. */
+    bool start_failed;        /* The last failure calls for early retries: rules/retry.h. */
     uint64_t retry_waited_ms; /* Time spent on retries so far, with the wait that is planned. */
     uint64_t visit; /* Equal to cluster.visit: marked in the present walk (dependency.h). */
     unsigned depth;

@@ -13,7 +13,7 @@ enum { FORECAST_NAMES_MAX = 8 };
  * started again. */
 enum fate {
     FATE_STRANDED,  /* No node can take the group. */
-    FATE_FAILS,     /* Its properties, or what the other nodes lack, rule out a start. */
+    FATE_FAILS,     /* Bad properties, or what the other nodes lack, rule out a start. */
     FATE_UNWANTED,  /* The group runs and is wanted Offline, so nothing starts it again. */
     FATE_UNSTARTED, /* A node takes the group and does not start it: Priority 0. */
     FATE_PREEMPTED, /* A group of another node is taken offline to make room. */

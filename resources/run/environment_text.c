@@ -159,7 +159,7 @@ static void check_backslash(struct parser *p)
         warn(p, "a backslash is dropped. Put the value in single quotes to keep it");
     if (p->at[1] != '\n' || !looks_like_variable(p->at + 2))
         return;
-    if (isalnum((unsigned char)p->at[-1])) /* Such as a Windows path. */
+    if (isalnum((unsigned char)p->at[-1])) /* A Windows path may end with a backslash. */
         p->error = joins;
     else
         warn(p, joins);

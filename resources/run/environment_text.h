@@ -12,7 +12,7 @@
 #include <stddef.h>
 
 struct environment_listener {
-    /* Both texts are borrowed for the call. */
+    /* `name` and `value` are borrowed for the call. */
     void (*variable)(const char *name, const char *value, void *data);
     /* A line is ambiguous, or is an error. `text` is static, and gives cause and remedy. It never
      * quotes the file, which may hold secrets. */

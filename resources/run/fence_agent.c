@@ -22,7 +22,7 @@ struct fence_agent {
     uv_loop_t *loop;
     struct fence_files *files; /* Set while the files of secrets are read; then `errand` is. */
     struct errand *errand;
-    const char *flaw; /* What script_flaw() has found, or NULL. */
+    const char *flaw; /* The result of script_flaw(), or NULL. */
     struct bytes input;
     char *secrets[FENCE_PARAMETERS_MAX];
     unsigned secret_count;

@@ -448,7 +448,7 @@ bool hold_mount_end(const struct hold *hold)
         return true;
     if (!survey_init(&s, hold))
         return false;
-    if (barrier_remove(&s)) { /* It would hide the file system from the shutdown. */
+    if (barrier_remove(&s)) { /* A barrier hides the file system from the shutdown. */
         survey_release(&s);
         if (!survey_init(&s, hold))
             return false;
