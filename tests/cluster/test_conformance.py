@@ -6,7 +6,7 @@ import subprocess
 import sys
 
 import pytest
-from harness import BIN, TOP, Cluster
+from harness import BIN, TOP, Cluster, wait_for
 
 SOURCES = TOP / "tests" / "clusapi" / "programs" / "conformance"
 INCLUDE = TOP / "clusapi" / "include"
@@ -62,6 +62,12 @@ def cluster():
         yield c
 
 
+def wait_for_type_report(cluster, node):
+    """Until a new node has reported its types, it counts as having all of them."""
+    agent = "ocf:heartbeat:Dummy"
+    wait_for(lambda: node in cluster.json("n1", "type", "show", agent)["missing_on"])
+
+
 def run(program, cluster, node, *family):
     """Runs the program, and does what it asks for. Returns its number of checks and its codes."""
     env = dict(os.environ, HOLDFAST_SOCKET=str(cluster.socket(node)), LD_LIBRARY_PATH=str(BIN))
@@ -71,7 +77,10 @@ def run(program, cluster, node, *family):
         for line in running.stdout:
             output += line
             if line.startswith("please: "):
-                cluster.script(*line.split()[1:])
+                verb, subject = line.split()[1:]
+                cluster.script(verb, subject)
+                if verb == "join":
+                    wait_for_type_report(cluster, subject)
                 print("done", file=running.stdin, flush=True)
     print(output, file=sys.stderr)
     assert running.returncode == 0, output
